@@ -10,6 +10,10 @@ import { tellCalls } from '../service/owner.ts'
 /** Far longer than any code takes that comes to an end. */
 const PATIENCE_MS = 30_000
 const CHECKS = 10
+/** On an overloaded machine, loading a service takes that long too. So a check counts less if the process got less of a core than this. */
+const FULL_CPU_SHARE = 0.5
+/** A blocked process uses no CPU, and must still end. */
+const LEAST_WEIGHT = 0.1
 /** For the name of a host. */
 const MOST_BYTES = 256
 
@@ -21,9 +25,12 @@ const encoder = new TextEncoder()
 /** As a text, so that a bundle needs no file for it. It counts its own turns: after a machine has slept, a clock would say that much time has passed. */
 const THREAD = `
 const { state, name, everyMs, checks } = require('node:worker_threads').workerData
-let pulse = 0, missed = 0
+let pulse = 0, missed = 0, cpu = process.cpuUsage()
 setInterval(() => {
-  missed = state[0] === pulse && state[1] === 0 && state[2] > 0 ? missed + 1 : 0
+  const { user, system } = process.cpuUsage(cpu)
+  cpu = process.cpuUsage()
+  const weight = Math.min(1, Math.max(${LEAST_WEIGHT}, (user + system) / 1000 / everyMs / ${FULL_CPU_SHARE}))
+  missed = state[0] === pulse && state[1] === 0 && state[2] > 0 ? missed + weight : 0
   pulse = state[0]
   if (missed < checks) return
   const host = Buffer.from(name.slice(0, state[2])).toString()

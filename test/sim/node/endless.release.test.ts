@@ -48,3 +48,15 @@ it('A halt under a debugger is no endless loop, even right after the start', { t
   )
   expect(status, stderr).toBe(0)
 })
+
+it.each([
+  [2000, null],
+  [Infinity, 'SIGKILL'],
+])('A process that gets no CPU for %d ms, with a patience of 1 s, ends by the signal %s', (ms, signal) => {
+  const script = `import { watchLoops } from '${built('sim/node/watch.js').href}'
+    import { runAs } from '${built('sim/service/owner.js').href}'
+    watchLoops(1000)
+    runAs({ name: 'm0' }, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${ms}))`
+  const result = spawnSync(process.execPath, ['--input-type=module', '-e', script], { timeout: 120_000 })
+  expect(result).toMatchObject({ signal, status: signal === null ? 0 : null })
+})
