@@ -70,7 +70,7 @@ const REPLACEMENTS: readonly Replacement[] = [
   replace('pg_backend_pid', '', 'int STABLE', `${ask('pid')}::int`),
   replace('pg_cancel_backend', 'int', 'bool STRICT', `${ask('cancel', '$1')}::bool`),
   replace('pg_terminate_backend', 'pid int, timeout bigint = 0', 'bool STRICT', `${ask('terminate', '$1')}::bool`),
-  replace('pg_notify', 'text, text', 'void', `${ask('notify')}; SELECT builtin_pg_notify($1, $2)`),
+  replace('pg_notify', 'text, text', 'void', `${ask('notify')}, builtin_pg_notify($1, $2)`),
   replace(
     'set_config',
     'text, text, bool',
@@ -86,8 +86,13 @@ const REPLACEMENTS: readonly Replacement[] = [
   replace('pg_sleep_until', 'timestamptz', 'void', 'pg_sleep_for($1 - clock_timestamp())'),
 ]
 
-const definitionOf = ({ name, parameters, returns, body }: Replacement): string =>
-  `CREATE FUNCTION pg_catalog.${name}(${parameters}) RETURNS ${returns} LANGUAGE sql AS $$ SELECT ${body} $$;`
+function definitionOf({ name, parameters, returns, body }: Replacement): string {
+  // In plain SQL, `void` would reach the client as null, where a server sends an empty string.
+  const code = returns.startsWith('void')
+    ? `plpgsql AS $$ BEGIN PERFORM ${body}; END $$`
+    : `sql AS $$ SELECT ${body} $$`
+  return `CREATE FUNCTION pg_catalog.${name}(${parameters}) RETURNS ${returns} LANGUAGE ${code};`
+}
 
 export const REPLACE_FUNCTIONS: string = `
   UPDATE pg_proc SET proname = 'builtin_' || proname WHERE proname = ANY ('{${REPLACEMENTS.map(({ name }) => name).join()}}');

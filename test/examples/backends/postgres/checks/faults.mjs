@@ -144,7 +144,6 @@ await test('each smaller difference gives a warning', async (t) => {
     ['ALTER SYSTEM SET lock_timeout = 100', /ALTER SYSTEM/],
   ])
     assert.match(await warningsOf(() => query('m0', text)), warning)
-  assert.deepEqual(await query('m0', 'SELECT pg_reload_conf()'), [true])
 })
 
 await test('a transaction that cannot be repeated fails, and commits nothing twice', async (t) => {

@@ -75,6 +75,7 @@ await test('a failed migration shows its output', async () => {
   for (const [code, message] of [
     ["console.log('step 1'); console.error('no luck'); process.exit(3)", /code 3[^]*step 1[^]*no luck/],
     ["console.log('step 1'); await connect(); await query('TABLE missing')", /"missing" does not exist[^]*step 1/],
+    ['new MessageChannel()', /MessageChannel[^]*in the option sql/],
     ["import './missing.mjs'", /migration.mjs of postgres\(\) failed.*missing.mjs/],
   ])
     await assert.rejects(postgres({ migrate: migration(code) }), { code: 'SIMULATION_START', message })
