@@ -109,7 +109,7 @@ function partsOf(version: Version, entry: string): string {
       .join('\n')}`
 }
 
-it.each(['.', './sim', './sim/arbitraries', './socket.io'])(
+it.each(['.', './sim', './sim/arbitraries', './sim/backends', './socket.io'])(
   'Since 0.7, declarations can name every type that %s uses',
   LIMIT,
   async (entry) => {

@@ -11,6 +11,7 @@ import { describe, expect, it } from 'vitest'
 import * as socketIo from '../../src/adapters/socket.io.ts'
 import * as rollcall from '../../src/index.ts'
 import * as arbitraries from '../../sim/arbitraries.ts'
+import * as backends from '../../sim/backends/index.ts'
 import * as sim from '../../sim/index.ts'
 import { ROOT } from '../repository.ts'
 
@@ -159,6 +160,7 @@ const ENTRIES = {
   'rollcall': { built: 'src/index.d.ts', names: rollcall },
   'rollcall/sim': { built: 'sim/index.d.ts', names: sim },
   'rollcall/sim/arbitraries': { built: 'sim/arbitraries.d.ts', names: arbitraries },
+  'rollcall/sim/backends': { built: 'sim/backends/index.d.ts', names: backends },
   'rollcall/socket.io': { built: 'src/adapters/socket.io.d.ts', names: socketIo },
 } as const
 
@@ -194,6 +196,7 @@ describe('What users import', () => {
         'playTwice', 'replayCommand', 'scenarioFile', 'scenarioText', 'shrink',
       ],
       'rollcall/sim/arbitraries': ['linkOptions', 'scenario', 'settings', 'step'],
+      'rollcall/sim/backends': ['postgres', 'redis'],
       'rollcall/socket.io': ['createAdapter', 'createEmitter'],
     })
   })

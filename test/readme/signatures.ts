@@ -12,7 +12,7 @@
  */
 import { read, repositoryFiles } from '../repository.ts'
 
-const ENTRIES = ['rollcall', 'rollcall/socket.io', 'rollcall/sim', 'rollcall/sim/arbitraries']
+const ENTRIES = ['rollcall', 'rollcall/socket.io', 'rollcall/sim', 'rollcall/sim/arbitraries', 'rollcall/sim/backends']
 
 /** Users implement the first, and the others are shown as parts of `ClusterPool` and `ClusterPresence`. */
 const WITHOUT_LIST = ['LeaseStore', 'Pool', 'Presence']
