@@ -23,7 +23,8 @@ const FORMS = ['native', promisify.custom]
 /** A live view of a built-in module. `builtin` gives the program's other modules. */
 export function boundModule(node: SimulatedNode, id: string, shared: object, builtin: (id: string) => object): object {
   const [, family = ''] = id.split(/[:/]/)
-  if (UNBOUND_MODULES.has(family)) return shared
+  // A proxy cannot replace a frozen function, and Node's permission model freezes `node:path`.
+  if (UNBOUND_MODULES.has(family) || Object.isFrozen(shared)) return shared
   const bind = binder(node, family === 'fs' ? visitDisk : enterHost)
   const get = (_: object, key: string | symbol): unknown => {
     const value: unknown = Reflect.get(shared, key)

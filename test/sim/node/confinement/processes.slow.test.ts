@@ -37,6 +37,15 @@ it("Under a debugger, the test's copy of a module is real, and the program's is 
   expect(runTest(body, '--inspect=127.0.0.1:0').stdout).toBe('café\nSIMULATION_OUTSIDE\n')
 })
 
+it('A program can use a frozen node:path, as under --permission', () => {
+  const body = `Object.freeze(process.getBuiltinModule('path'))
+    early.writeFileSync('frozen.cjs', "console.log(require('path').relative('a', 'a/b'))")
+    const next = new Simulation({ seed: 1, members: 1, program: () => ({ entry: 'frozen.cjs' }) })
+    await next.run(137)
+    process.stdout.write(next.process('m0').stdout)`
+  expect(runTest(body)).toMatchObject({ stdout: 'b\n', stderr: '' })
+})
+
 it('A second copy of the simulator runs the same program, as in the next test file under Jest', () => {
   const body = `early.symlinkSync(early.realpathSync(new URL(${built('..')})), 'copy', 'junction')
     await import('./copy/dist/sim/node/index.js')
