@@ -197,7 +197,7 @@ describe('A process that outlives its SIGTERM', () => {
     const options = { program: draining(171_000), finally: { drained } }
     expect(await outcomeOf(LEAVE, options)).toEqual({ ok: true })
     const onSimulation = (sim) => sim.at(2137, () => sim.signal('m0', 'SIGTERM'))
-    await checkProperty({ ...options, onSimulation, faults: ['clock-offset'], members: 1, runs: 1 })
+    await checkProperty({ ...options, onSimulation, faults: ['clock-offset'], members: 3, runs: 1 })
     expect((await warned()).filter((text) => text.includes('may outlive its grace period'))).toHaveLength(2)
   })
 

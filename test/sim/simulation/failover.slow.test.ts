@@ -54,7 +54,7 @@ describe.each(KINDS)('A failover with %j', (kind) => {
     await sim.run(untilMs - sim.now)
     expect((await attempt(sim)).events).toEqual(['connect'])
     expect([sim.process('db').pid, sim.converged()]).toEqual([pid, true])
-    expect(reportHtml(sim.history)).toContain(kind.silent ? 'silent failovers' : 'failovers')
+    expect(reportHtml(sim.history)).toMatch(kind.silent ? /silent failover\b/ : /failover\b/)
   })
 
   it('holds from before the first run, and through a restart', async () => {
