@@ -41,16 +41,14 @@ export function answer(session: Session, question: Question): Answer {
       return pid
     case 'set':
       session.settings.changed(question[1])
-      session.noteEffect()
       return true
     case 'emptySetting': {
       const [, name, mayBeMissing] = question
       if (!session.settings.lacks(name)) return ''
       return mayBeMissing ? null : unknownSetting(name)
     }
-    case 'notify':
-      session.noteEffect()
-      return true
+    case 'output':
+      return step === undefined ? question[2] : step.output(question[1], question[2])
     case 'sequence':
       warnOf('sequence')
       return true

@@ -7,9 +7,10 @@ import type { SqlProblem } from './errors.ts'
 export type Question =
   | readonly ['lock' | 'tryLock' | 'unlock', key: string, isShared: boolean, endsWithTransaction: boolean]
   | readonly ['cancel' | 'terminate', pid: number]
+  | readonly ['output', target: string, value: string | null]
   | readonly ['set', name: string]
   | readonly ['emptySetting', name: string, mayBeMissing: boolean]
-  | readonly ['unlockAll' | 'locks' | 'pid' | 'notify' | 'sequence']
+  | readonly ['unlockAll' | 'locks' | 'pid' | 'sequence']
   | readonly ['sleep', seconds: number]
 
 /** The function's result, or its error. */
@@ -70,12 +71,12 @@ const REPLACEMENTS: readonly Replacement[] = [
   replace('pg_backend_pid', '', 'int STABLE', `${ask('pid')}::int`),
   replace('pg_cancel_backend', 'int', 'bool STRICT', `${ask('cancel', '$1')}::bool`),
   replace('pg_terminate_backend', 'pid int, timeout bigint = 0', 'bool STRICT', `${ask('terminate', '$1')}::bool`),
-  replace('pg_notify', 'text, text', 'void', `${ask('notify')}, builtin_pg_notify($1, $2)`),
+  replace('pg_notify', 'text, text', 'void', `builtin_pg_notify($1, ${ask('output', '$1', '$2')})`),
   replace(
     'set_config',
     'text, text, bool',
     'text',
-    `* FROM builtin_set_config($1, $2, $3) WHERE ${ask('set', '$1')}::bool`,
+    `* FROM builtin_set_config($1, ${ask('output', '$1', '$2')}, $3) WHERE ${ask('set', '$1')}::bool`,
   ),
   replace('current_setting', 'text', 'text STABLE', currentSetting('false')),
   replace('current_setting', 'text, bool', 'text STABLE', currentSetting('$2')),

@@ -1,6 +1,6 @@
 /** What precedes the password of a role, of a connection string, and of a URL. */
 const BEFORE_PASSWORD =
-  /\bpassword(?:\s|\/\*.*?\*\/)*(?=(?:E|U&)?['$%])|\bpassword=(?!\$\d)|:\/\/[^\s:/@]*:(?=[^\s/]*@)/i
+  /\bpassword(?:\s|\/\*.*?\*\/)*(?=(?:E|U&)?['$%])|\bpassword\s+(?=")|\bpassword\s*=(?!\s*\$\d)|:\/\/[^\s:/@]*:(?=[^\s/]*@)/i
 
 /** Hides all from a login's password on, since its end is hard to find in nested quotes. */
 export function withoutPasswords(sql: string): string {

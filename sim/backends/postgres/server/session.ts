@@ -33,11 +33,6 @@ export class Session {
     return this.step === undefined ? (act() ?? true) : this.step.once(key, act)
   }
 
-  /** See {@link Step.hasEffect}. */
-  noteEffect(): void {
-    if (this.step !== undefined) this.step.hasEffect = true
-  }
-
   /** Acts when the transaction ends, or is rolled back to an earlier savepoint. */
   defer(act: (isCommitted: boolean) => void): void {
     this.#deferred.push(act)

@@ -10,6 +10,12 @@ interface Calls {
   made: number
 }
 
+/** A setting with its value, a channel with its payload, or a utility statement. */
+interface Output {
+  readonly target: string
+  readonly value: string | null
+}
+
 export class Step {
   readonly request: Request
   /** The time of its first attempt. */
@@ -21,6 +27,11 @@ export class Step {
   /** It did something without writing that a rollback would undo, such as `SET LOCAL` or `NOTIFY`. */
   hasEffect = false
   hasEndedTransaction = false
+  /** It has only read, so the rows may have changed when it is repeated. */
+  isRead = false
+  /** Those of the present attempt, and of the one whose replies the client got. Bound: the calls that its statements make. */
+  #outputs: Output[] = []
+  #firstOutputs: readonly Output[] = []
   /** By key. Bound: the calls that its statements make. */
   readonly #calls = new Map<string, Calls>()
 
@@ -28,7 +39,24 @@ export class Step {
     this.request = request
   }
 
+  get hasSameTargets(): boolean {
+    const first = this.#firstOutputs
+    return (
+      first.length === this.#outputs.length &&
+      this.#outputs.every(({ target }, index) => target === first[index]?.target)
+    )
+  }
+
+  /** Returns the value to use. A repeated read gets the one that it computed at first. */
+  output(target: string, value: string | null): string | null {
+    this.hasEffect = true
+    const first = this.#firstOutputs[this.#outputs.push({ target, value }) - 1]
+    return this.isRead && first?.target === target ? first.value : value
+  }
+
   beginAttempt(): void {
+    this.#outputs = []
+    if (this.replies === undefined) this.#firstOutputs = this.#outputs
     this.wait = undefined
     for (const calls of this.#calls.values()) calls.made = 0
   }

@@ -88,7 +88,8 @@ export class Transaction {
     this.#isBegun = false
     if (this.#phase === 'failed') this.#engine.execute(queryMessage('BEGIN; SELECT 1 / 0'))
     const isAsBefore = this.#repeats(this.#reads, (now, before) => errorIn(now)?.code === errorIn(before)?.code)
-    if (!isAsBefore || !this.#hasOnlyRead(this.#reads)) return 'reread'
+    if (!isAsBefore || !this.#reads.every((step) => step.hasSameTargets) || !this.#hasOnlyRead(this.#reads))
+      return 'reread'
     return this.#repeats(this.#steps, (now, before) => encode(essential(now)).equals(encode(essential(before))))
       ? undefined
       : 'wait'
@@ -110,6 +111,7 @@ export class Transaction {
       return this.#needStatements(exchange)
     }
     if (exchange.some(({ hasEffect }) => hasEffect)) {
+      for (const step of exchange) step.isRead = true
       this.#reads.push(...exchange)
       this.#bytes.reads += this.#bytes.steps
       this.#needStatements(exchange)

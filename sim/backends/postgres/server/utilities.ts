@@ -86,7 +86,8 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
 }
 
 export function runUtility(session: Session, statement: UtilityStatement, run: () => void): void {
-  if (statement.kind !== 'VARIABLESHOW') session.noteEffect()
+  // A function may compute the whole statement, so it must be the same when a read is repeated.
+  if (statement.kind !== 'VARIABLESHOW') session.step?.output(statement.tree, null)
   const handler = HANDLERS[statement.kind]
   if (handler === undefined) run()
   else handler(session, statement, run)

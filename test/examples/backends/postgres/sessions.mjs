@@ -178,6 +178,14 @@ const readers = {
     b: UPDATE numbers SET n = 0
     a: TABLE numbers
     b: SELECT pg_try_advisory_lock(0), pg_try_advisory_lock(41)`),
+  'computed settings and payloads keep their first values': dialogue(`
+    b: CREATE TABLE versions AS SELECT 7 AS n; LISTEN versions
+    a: BEGIN; SELECT set_config('app.v', n::text, true), pg_notify('versions', repeat(n::text, 7999)) FROM versions
+    b: UPDATE versions SET n = 8
+    a: SELECT length(set_config('app.long', repeat('../é', 20000), true)), set_config('app.none', NULL, true)
+    b: UPDATE versions SET n = 9
+    a: SHOW app.v
+    a: COMMIT`),
   'the isolation can be set after making way': dialogue(`
     a: BEGIN
     b: SELECT 1

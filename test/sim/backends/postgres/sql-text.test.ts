@@ -23,6 +23,8 @@ it('leaves an unfinished comment to Postgres', () => {
 it.each([
   "CREATE USER app PASSWORD 'a''secret'",
   "alter role app encrypted password\nE'secret'",
+  'ALTER ROLE app PASSWORD "secret"',
+  "SELECT 'user = app password = secret'",
   'ALTER ROLE app PASSWORD $$secret$$',
   "DO $$ BEGIN EXECUTE format('ALTER ROLE app PASSWORD %L', 'secret'); END $$",
   "CREATE SUBSCRIPTION s CONNECTION 'user=app password=secret'",

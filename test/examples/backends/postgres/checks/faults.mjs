@@ -148,10 +148,18 @@ await test('each smaller difference gives a warning', async (t) => {
 
 await test('a transaction that cannot be repeated fails, and commits nothing twice', async (t) => {
   const { sim, query, reconnect } = await start(t, db)
-  await query('m0', 'BEGIN; SELECT 1 / n FROM notes')
-  await query('m1', 'UPDATE notes SET n = 0')
-  await assert.rejects(query('m0', 'COMMIT'), /Send its parts separately/)
-  await reconnect()
+  await query('m0', "CREATE FUNCTION run(text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE $1; END'")
+  for (const read of [
+    '1 / n FROM notes',
+    "pg_notify('a', '') FROM notes WHERE n > 0",
+    "run('SET a.b = ' || n) FROM notes",
+  ]) {
+    await query('m1', 'UPDATE notes SET n = 7')
+    await query('m0', `BEGIN; SELECT ${read}`)
+    await query('m1', 'UPDATE notes SET n = 0')
+    await assert.rejects(query('m0', 'COMMIT'), /Send its parts separately/)
+    await reconnect()
+  }
   await query('m1', 'SELECT pg_advisory_lock(1)')
   await assert.rejects(query('m0', 'INSERT INTO orders VALUES (1); COMMIT; SELECT pg_advisory_lock(1)'), /lock first/)
   assert.deepEqual(await query('m1', 'SELECT id FROM orders'), [1])

@@ -15,7 +15,6 @@ export async function start() {
 }
 
 export const read = async () => (cached ??= (await pool.query('TABLE price')).rows[0].n)
-export const write = async (price) =>
-  void (await pool.query(`UPDATE price SET n = ${price}; NOTIFY "Prices", '${price}'`))
-export const signUp = async (user) => void (await subscriber.notify('signup', user))
+export const write = (price) => pool.query(`UPDATE price SET n = ${price}; NOTIFY "Prices", '${price}'`).then(ignore)
+export const signUp = (user) => subscriber.notify('signup', user).then(ignore)
 export const sent = () => mails
