@@ -4,6 +4,7 @@ import { warnOutside } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
 import { withoutWarnings } from '../../service/main-process.ts'
 import { answer, replace } from '../answers.ts'
+import { boundTo, type Callable, visitDisk } from '../confinement/direct.ts'
 import { isSimulated } from './files.ts'
 import { layerOf } from './layer.ts'
 
@@ -27,7 +28,8 @@ export function patchGlob(): void {
     [fs, 'globSync'],
     [fs.promises, 'glob'],
   ] as const) {
-    answer<unknown, unknown[]>(holder, key, ({ host }, given, _, original) => {
+    answer<unknown, unknown[]>(holder, key, (node, given, _, original) => {
+      const { host } = node
       const isOnDisk = isSimulated(given[0]) || isSimulated(Object(given[1]).cwd)
       if ((isOnDisk || layerOf(host.process.disk).isInUse) && seesOnlyRealFiles()) {
         if (isOnDisk) host.refuse(`fs.${key}`, `use ${REMEDY}`)
@@ -36,7 +38,10 @@ export function patchGlob(): void {
           `misses the host's own files, since Node loaded it before rollcall/sim/node. Use ${REMEDY}`,
         )
       }
-      return original(...given)
+      if (holder === fs) return original(...given)
+      // A generator runs in the context of whoever iterates over it.
+      const matches = original(...given) as { next: Callable }
+      return Object.assign(matches, { next: boundTo(node, matches.next, visitDisk) })
     })
   }
 }

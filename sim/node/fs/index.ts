@@ -8,6 +8,7 @@ import { EventEmitter } from 'node:events'
 import fs from 'node:fs'
 import { isVisit, runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
+import { boundTo, type Callable, visitDisk } from '../confinement/direct.ts'
 import { hasInvalidTarget, validateOptions } from './arguments.ts'
 import { openDirectory } from './directory.ts'
 import { type Form, normalized } from './forms.ts'
@@ -52,7 +53,7 @@ export function answerFiles(): void {
         return promised(node, operationOf(node, asked, passed))
       }
       const result = await ask(name, subject, ...given)
-      return name === 'open' ? new FileHandle(result as number, ask) : result
+      return name === 'open' ? new FileHandle(result as number, boundTo(node, ask as Callable, visitDisk) as Ask) : result
     })
   }
   for (const name of ['openAsBlob', 'openAsBlobSync']) {

@@ -47,6 +47,18 @@ describe('A direct call', () => {
     expect(warnings).toEqual([])
   })
 
+  it('closes a file between two runs', async () => {
+    const { nested } = await exporting("open: () => fs.promises.open('shipped')")
+    await expect((await nested.open()).close()).resolves.toBeUndefined()
+  })
+
+  it.runIf('glob' in fs.promises)("finds its host's files with glob", async () => {
+    const { nested } = await exporting(`
+      save: () => fs.writeFileSync('a.log', ''), find: () => Array.fromAsync(fs.promises.glob('*.log'))`)
+    nested.save()
+    expect(await nested.find()).toEqual(['a.log'])
+  })
+
   it("leaves the test's callbacks, listeners and continuations on the real machine", async () => {
     const { root, nested } = await exporting(`
       now: (then) => then(),
