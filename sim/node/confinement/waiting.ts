@@ -11,7 +11,7 @@ import { replace } from '../answers.ts'
 const PATIENCE_MS = 100
 const MAX_WAITS = 100
 const UNSETTLED_TOP_LEVEL_AWAIT = 13
-const REMEDY = 'Use sim.call(), or pass the promise to sim.settle().'
+export const REMEDY = 'Use sim.call(), or pass the promise to sim.settle().'
 
 /** Taken before a test can fake them. */
 const { setTimeout, clearTimeout } = timers
@@ -73,6 +73,6 @@ function forget(): void {
 }
 
 /** A handler would hide an unhandled rejection. */
-function isPending(promise: Promise<unknown>): boolean {
+export function isPending(promise: Promise<unknown>): boolean {
   return /^[^{]*\{\s*<pending>/.test(inspect(promise, { depth: 0, colors: false, customInspect: false }))
 }

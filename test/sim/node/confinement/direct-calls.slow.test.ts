@@ -138,6 +138,19 @@ describe('A direct call', () => {
     expect(warnings).toEqual([expect.stringContaining('a method now waits')])
   })
 
+  it("warns of a nested method only while it waits for its host's timer", async () => {
+    const { sim, nested } = await exporting(`timer: setInterval(() => exports.wake?.(), 731),
+      next: () => new Promise((resolve) => (exports.wake = resolve)), now: async () => {}`)
+    void nested.next()
+    await sim.run(13)
+    await nested.now()
+    await sleep(1020)
+    expect(warnings).toEqual([])
+    void nested.next()
+    await sleep(1020)
+    expect(warnings).toEqual([expect.stringMatching(/its promise may be waiting.*sim\.call/)])
+  })
+
   it.each(['Date.now()', 'new Date()', 'new Promise((resolve) => setTimeout(resolve, 1))'])(
     'warns that %s is real',
     async (use) => {
