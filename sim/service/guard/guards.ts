@@ -6,7 +6,7 @@ import { checked, patch, type Undo, type Wrap } from './patch.ts'
 import { warnOutside, warnUnpatched } from './warn.ts'
 
 /** Called when any code uses a guarded API, before that has an effect. It may throw. */
-export type OnUse<Row> = (row: Row, api: string, entry: Entry) => void
+export type OnUse<Row> = (row: Row, api: string, entry: Entry, values: readonly unknown[]) => void
 
 type RowOf<Kind extends Action> = Extract<GuardedApis, { readonly action: Kind }>
 
@@ -50,7 +50,7 @@ function guardOf<Row extends GuardedApis>(path: string, row: Row, onUse: OnUse<R
     }
   }
   const check: Check = (values, entry) => {
-    if (applies?.(values) ?? true) onUse(row, api, entry)
+    if (applies?.(values) ?? true) onUse(row, api, entry, values)
   }
   const wrap = isGetter ? checkReads(check) : checkCalls(check, action)
   return () => patch(holder, name, wrap)

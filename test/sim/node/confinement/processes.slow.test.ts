@@ -56,23 +56,25 @@ it('A second copy of the simulator runs the same program, as in the next test fi
   expect(runTest(body, '--preserve-symlinks')).toMatchObject({ stdout: 'false café\n', stderr: '' })
 })
 
-it("A reference from before the simulator's import reads real files, but changes none", () => {
+it("A reference from before the simulator's import reads real files, but deletes none", () => {
   const refused = [
     "rmSync('scratch', { recursive: true })",
     'unlinkSync(kept)',
-    'renameSync(kept, fresh)',
-    'cpSync(kept, fresh)',
-    'mkdirSync(fresh)',
-    "writeFileSync(kept, '')",
-    "openSync(kept, 'w')",
     "writeFile(kept, '', () => {})",
     'promises.unlink(kept)',
     "promises.writeFile(kept, '')",
   ]
   const allowed = ["mkdirSync('scratch', { recursive: true })", "readFileSync(kept, 'utf8')", "writeFileSync(1, '')"]
-  const { stdout } = runTest(`const kept = 'scratch/kept', fresh = 'scratch/fresh'
+  const { stdout } = runTest(`const kept = 'scratch/kept'
     for (const service of [${[...refused, ...allowed].map((use) => `() => early.${use}`).join()}])
       console.log(await new Simulation({ seed: 1, members: 1, service }).run(13).then(() => 'ran', ({ code }) => code))
     console.log(String(await early.promises.readdir('scratch')), early.readFileSync(kept, 'utf8'))`)
   expect(stdout).toBe(`${'SIMULATION_OUTSIDE\n'.repeat(refused.length)}${'ran\n'.repeat(allowed.length)}kept kept\n`)
+})
+
+it.each(["mkdirSync('logs')", "writeFileSync('pid', '1')"])('An early reference warns of %s', (use) => {
+  expect(runTest(`await new Simulation({ seed: 1, members: 1, service: () => early.${use} }).run(13)`)).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(/changes a real file.*first import/),
+  })
 })
