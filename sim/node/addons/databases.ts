@@ -4,6 +4,7 @@ import { packageOf } from '../../service/guard/caller.ts'
 import { warnOnce } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
 import { presentNode } from '../answers.ts'
+import { isCalledByProgram } from '../confinement/direct.ts'
 
 type Given = readonly unknown[]
 type Callable = (...given: Given) => unknown
@@ -77,11 +78,12 @@ function watched(original: Callable, method: string | undefined, onOpen: (given:
 function warn(addon: string, opener: Opener, given: Given): void {
   const node = presentNode()
   const location = opener.location(given)
-  if (node === undefined || typeof location !== 'string' || NO_FILE.test(location)) return
+  if (typeof location !== 'string' || NO_FILE.test(location)) return
+  if (node === undefined && !isCalledByProgram()) return
   // An addon keeps the real working directory.
   const path = runHandler(() => resolve(location.replace(/^file:([^?]*).*/, '$1')))
   warnOnce(
     `the database of ${addon}`,
-    `${node.name} opened the real file ${path} with the native addon ${addon}. It is outside the host's disk: other hosts and later runs share it, and no fault reaches it. ${opener.remedy}.`,
+    `${node?.name ?? 'A program'} opened the real file ${path} with the native addon ${addon}. It is outside the host's disk: other hosts and later runs share it, and no fault reaches it. ${opener.remedy}.`,
   )
 }

@@ -4,6 +4,7 @@ import http from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { watchDatabases } from '../../../../sim/node/addons/databases.ts'
 import { Cluster } from '../../../../src/index.ts'
 import { answersNode, hosts } from '../hosts.ts'
 import { deployed, project } from '../projects.ts'
@@ -104,6 +105,14 @@ describe('A direct call', () => {
       this.next = once(new net.Socket().connect(80, '127.0.0.1'), 'connect') })`)
     await sim.settle(once(nested.socket.destroy(), 'close'))
     expect(await sim.settle(nested.socket.next)).toEqual([])
+  })
+
+  it('warns if a native database opens a real file', async () => {
+    const { nested } = await exporting("open: (addon) => addon.databaseOpen('dev.db')")
+    const module = { exports: { databaseOpen: () => {} } }
+    watchDatabases(module, '/app/node_modules/libsql/addon.node')
+    nested.open(module.exports)
+    expect(warnings).toEqual([expect.stringContaining('A program opened the real file')])
   })
 
   it('cannot create a real member', async () => {
