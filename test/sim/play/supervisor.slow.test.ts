@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { checkProperty, play, Simulation } from '../../../sim/index.ts'
+import { investigate } from '../../../sim/search/investigate.ts'
+import { localReplayer } from '../../../sim/search/replayer.ts'
 import { answersNode } from '../node/hosts.ts'
 import { temporaryProject } from '../node/projects.ts'
 
@@ -199,6 +201,17 @@ describe('A process that outlives its SIGTERM', () => {
     const onSimulation = (sim) => sim.at(2137, () => sim.signal('m0', 'SIGTERM'))
     await checkProperty({ ...options, onSimulation, faults: ['clock-offset'], members: 3, runs: 1 })
     expect((await warned()).filter((text) => text.includes('may outlive its grace period'))).toHaveLength(2)
+  })
+
+  it('does not replace the cause of a failure that is shrunk', async () => {
+    const intact = (sim) => sim.process('m0').signal !== 'SIGKILL' && restartsOf(sim).length === 0
+    const options = { program: programOf(IGNORES), finally: { intact } }
+    const steps = ['restart', 'leave'].map((action, index) => ({ atMs: 2137 + 313 * index, do: action, host: 'm0' }))
+    const replayer = localReplayer(options)
+    const found = await replayer.play({ seed: 1, members: 2, steps })
+    const isAllowed = (scenario) => scenario.steps.some((step) => step.do === 'leave')
+    const { smallest } = await investigate(found, replayer, { shrinkRuns: 8, isAllowed })
+    expect((await play(smallest.scenario, options)).outcome.checker).toBe('intact')
   })
 
   it('excuses no other failure', async () => {
