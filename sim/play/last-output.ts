@@ -10,8 +10,9 @@ const SHOWN_LINES = 10
 const FEW_LINES = 3
 
 const FRAME = /^\s+(?:at .*(?:\)|:\d+|<anonymous>)(?: \{|,)?$|\.\.\. \d+ lines matching cause)/
-/** An empty line, a closing bracket or an unset field of a printed object. */
-const FILLER = /^[\s\]},]*$|^\s+\S+: undefined,?$/
+/** An empty line or a closing bracket. */
+const FILLER = /^[\s\]},]*$/
+const UNSET_FIELD = /^\s+\S+: undefined,?$/
 
 /** Both streams count, since many loggers write their errors to stdout. */
 export function lastOutput({ stdout, stderr }: Pick<ProcessStatus, 'stdout' | 'stderr'>): readonly string[] {
@@ -36,7 +37,16 @@ function excerptOf(text: string, count: number): readonly string[] {
 
 /** Of each stack, only the first frame in the program or its packages stays. */
 function withoutNoise(lines: readonly string[]): readonly string[] {
-  return lines
+  return withoutUnsetFields(lines)
     .filter((line) => !FILLER.test(line) && (!FRAME.test(line) || isUserFrame(line)))
     .filter((line, index, kept) => !FRAME.test(line) || !FRAME.test(kept[index - 1] ?? ''))
+}
+
+/** Only those of an error, which follow its stack. Any other may be the setting that is missing. */
+function withoutUnsetFields(lines: readonly string[]): readonly string[] {
+  let isInError = false
+  return lines.filter((line) => {
+    isInError = (FRAME.test(line) && line.endsWith('{')) || (isInError && /^\s/.test(line))
+    return !isInError || !UNSET_FIELD.test(line)
+  })
 }

@@ -63,6 +63,11 @@ describe('The failure of a program', () => {
     expect(headline.split('\n').length).toBeLessThan(18)
   })
 
+  it('shows a setting that it lists as undefined', async () => {
+    const source = "console.warn(new Error('no file')); console.error('Missing:\\n    DATABASE_URL: undefined')"
+    expect(await headlineOf(`${source}; process.exit(1)`)).toContain('DATABASE_URL: undefined')
+  })
+
   it('shows where that error was made', async () => {
     expect(await headlineOf("console.error(new Error('no table')); process.exit(1)")).toMatch(
       /no table\n +at .*failing-\d+\.cjs:1/,
