@@ -30,7 +30,9 @@ async function simulated(silent: boolean) {
 
 async function startRedis(spaces) {
   const command = ['redis-server', '--bind', SERVER.host, '--protected-mode', 'no', '--save', '']
-  const redis = launch('ip', ['netns', 'exec', spaces.nameOf('a'), ...command], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const redis = launch('ip', ['netns', 'exec', spaces.nameOf('a'), ...command], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
   for await (const [chunk] of on(redis.stdout, 'data', { close: ['end'] }))
     if (chunk.includes('Ready to accept')) return redis
   throw new Error('redis-server did not start')
