@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
 import { checkProperty, scenarioText } from '../../../sim/index.ts'
+import { HARSH_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario, worldOf } from '../plans.ts'
@@ -22,15 +23,22 @@ function generate(options) {
 }
 
 const stepsOf = (scenarios) => scenarios.flatMap(({ steps }) => steps)
-const kindsOf = (steps) => [...new Set<string>(steps.map((step) => (step.reset ? 'reset' : step.do)))].sort().join(' ')
+const kindsOf = (steps) =>
+  [...new Set<string>(steps.map((step) => (step.reset ? 'reset' : step.failover ? 'failover' : step.do)))]
+    .sort()
+    .join(' ')
 
 // The hashes come from releases 0.5 and 0.13. Other scenarios could fail tests that users have seen pass.
 it.each([
-  [undefined, '57d3729fac525cf0'],
-  ['thorough', '343c8b084425ff9b'],
-  ['harsh', '2eaeec4ec732d970'],
-])('The scenarios of faults: %s do not change', (faults, hash) => {
-  const text = generate({ faults }).map(scenarioText).join('')
+  ['the default faults', { faults: undefined }, '57d3729fac525cf0'],
+  ['thorough', { faults: 'thorough' }, '343c8b084425ff9b'],
+  [
+    'harsh without failovers',
+    { faults: HARSH_FAULTS.filter((kind) => kind !== 'failover'), runs: 90 },
+    '2eaeec4ec732d970',
+  ],
+])('The scenarios of %s do not change', (_, options, hash) => {
+  const text = generate(options).map(scenarioText).join('')
   expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe(hash)
 })
 
@@ -44,8 +52,8 @@ describe("faults: 'harsh'", () => {
 
   it('stalls any backend, and stops only one that may crash', () => {
     const of = (name) => steps.filter((step) => namedIn(step).some(({ host }) => host === name))
-    expect(kindsOf(of('cache'))).toBe('cut hold partition pause reset')
-    expect(kindsOf(of('db'))).toBe('crash cut hold partition pause reset restart vanish')
+    expect(kindsOf(of('cache'))).toBe('cut failover hold partition pause reset')
+    expect(kindsOf(of('db'))).toBe('crash cut failover hold partition pause reset restart vanish')
   })
 
   it('restarts a backend that it has stopped', () => {
@@ -59,7 +67,7 @@ describe("faults: 'harsh'", () => {
   })
 
   it('has outages of minutes, and allows as long for the recovery', () => {
-    const long = scenarios.filter(({ calmMs }) => calmMs !== undefined)
+    const long = scenarios.filter((one) => one.calmMs !== undefined && !one.steps.some((step) => step.failover))
     expect(long).toHaveLength(11)
     expect(Math.max(...long.map(({ calmMs }) => calmMs))).toBeGreaterThan(180_000)
     for (const scenario of long) {
