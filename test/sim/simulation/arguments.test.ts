@@ -20,8 +20,8 @@ const told = (message: string): unknown => expect.objectContaining({ name: 'Simu
 
 describe('The options of a simulation', () => {
   it.each([
-    [undefined, 'it must be an object with seed, members, warm, options, clocks, network, service, program, backends, receiveBufferBytes, silentPorts, checks; got undefined'],
-    [null, 'it must be an object with seed, members, warm, options, clocks, network, service, program, backends, receiveBufferBytes, silentPorts, checks; got null'],
+    [undefined, 'it must be an object with seed, members, warm, options, clocks, network, service, program, backends, receiveBufferBytes, silentPorts, checks, output; got undefined'],
+    [null, 'it must be an object with seed, members, warm, options, clocks, network, service, program, backends, receiveBufferBytes, silentPorts, checks, output; got null'],
     [{}, 'seed must be a whole number; got undefined'],
     [{ seed: '7' }, 'seed must be a whole number; got "7"'],
     [{ seed: 1, member: 50 }, 'member is not an option, did you mean members?; got 50'],
