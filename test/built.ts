@@ -4,13 +4,10 @@ import type { Plugin } from 'vitest/config'
 
 export const USES_BUILD: boolean = process.env['ROLLCALL_BUILT'] === '1'
 
-/** These quick tests mock modules, which only works on the sources. */
-const MOCKING = ['mutate-source.test.ts', 'net/cpu-wait.test.ts', 'net/name-servers.test.ts']
-
 export const builtModules: Plugin = {
   name: 'built-modules',
   enforce: 'pre',
-  config: () => ({ test: { exclude: MOCKING, server: { deps: { external: [/\/dist\/(?:src|sim)\//] } } } }),
+  config: () => ({ test: { server: { deps: { external: [/\/dist\/(?:src|sim)\//] } } } }),
   resolveId(id, importer = '') {
     const path = relative('.', resolve(dirname(importer), id))
     const isSource = id.startsWith('.') && /^(?:src|sim)[\\/].*\.ts$/.test(path)

@@ -22,6 +22,9 @@ const PROVOKED_WARNINGS = [
 
 const QUICK = '**/!(*.slow|*.release).test.ts'
 
+/** These quick tests mock modules, which only works on the sources. */
+const MOCKING = ['mutate-source.test.ts', 'net/cpu-wait.test.ts', 'net/name-servers.test.ts']
+
 /** The slow files of `npm test`: a sample of the convergence properties, and the contract on the simulator. */
 const ESSENTIAL = [
   'properties/agreement.slow.test.ts',
@@ -77,7 +80,7 @@ const IN_OTHER_SUITES = [...defaultExclude, ...ESSENTIAL, ...RECORDED, ...LONG]
 
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
   test: { include: [QUICK, ...ESSENTIAL] },
-  quick: { include: [QUICK] },
+  quick: { include: [QUICK], exclude: [...defaultExclude, ...(USES_BUILD ? MOCKING : [])] },
   slow: { include: ['**/*.slow.test.ts'], exclude: [...IN_OTHER_SUITES, PROTOCOL] },
   protocol: { include: [PROTOCOL], exclude: IN_OTHER_SUITES },
   all: { include: ['**/!(*.release).test.ts'] },
