@@ -104,8 +104,9 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
   },
   domain: { limit: '*' },
   events: {
-    harmless: `EventEmitter EventEmitterAsyncResource init on once addAbortListener getEventListeners getMaxListeners
+    harmless: `EventEmitter EventEmitterAsyncResource on once addAbortListener getEventListeners getMaxListeners
       listenerCount captureRejectionSymbol errorMonitor kMax* usingDomains`,
+    simulated: 'init',
     limit: 'captureRejections defaultMaxListeners setMaxListeners',
   },
   ffi: {
