@@ -203,6 +203,14 @@ describe('A process that outlives its SIGTERM', () => {
     expect((await warned()).filter((text) => text.includes('may outlive its grace period'))).toHaveLength(2)
   })
 
+  it('warns of a condition that holds only until its drain ends', async () => {
+    const options = { program: draining(29_100), finally: { serves: (sim) => sim.process('m2').running } }
+    expect(await outcomeOf(LEAVE, options)).toEqual({ ok: true })
+    expect(await warned()).toEqual([expect.stringMatching(/still drains.*calmMs.*final check failed: serves/)])
+    const { outcome } = await play({ seed: 1, members: 3, steps: LEAVE, calmMs: 30_000 }, options)
+    expect(outcome.checker).toBe('serves')
+  })
+
   it('does not replace the cause of a failure that is shrunk', async () => {
     const intact = (sim) => sim.process('m0').signal !== 'SIGKILL' && restartsOf(sim).length === 0
     const options = { program: programOf(IGNORES), finally: { intact } }
