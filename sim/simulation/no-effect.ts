@@ -36,6 +36,10 @@ export class NoEffectWarnings {
       if (amount === 0) this.#warn(method, `injects no fault: ${name} must not be 0`, [])
   }
 
+  bypassedDisk(method: string, host: string): void {
+    this.#warn(method, 'does not affect a backend that keeps its data in memory: use pause() or failover()', [host])
+  }
+
   #warn(method: string, problem: string, given: readonly unknown[]): void {
     const message = `${method}() ${problem}`
     if (this.#given.has(message)) return

@@ -57,6 +57,17 @@ const CHECKS = {
     await restart('crash')
     assert.deepEqual(await send(['dbsize', 'function list']), [0, []])
   },
+  async 'a fault of its disk warns that it has no effect'() {
+    const { sim } = await started()
+    const warnings = []
+    process.on('warning', ({ message }) => warnings.push(message))
+    for (const host of ['m0', 'redis']) {
+      sim.fillDisk(host, 1313)
+      sim.slowDisk(host, 1313, 7)
+    }
+    await sleep(0)
+    assert.match(warnings.join('\n'), /^fillDisk\(\) does not affect.*redis.\nslowDisk\(\) does not affect.*redis.$/)
+  },
   async 'a failover frees blocked reads and subscriptions'() {
     const { sim, send } = await started()
     await sim.call('m1', async ({ redis }) => {
