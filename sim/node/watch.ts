@@ -35,6 +35,7 @@ setInterval(() => {
   if (missed < checks) return
   const host = Buffer.from(name.slice(0, state[2])).toString()
   require('node:fs').writeSync(2, 'SIMULATION_STUCK: ' + host + ' was called, and nothing else has run for ' + everyMs * checks / 1000 + ' s\\n')
+  require('node:fs').writeSync(2, 'Look for a synchronous loop or wait. Under node --inspect there is no such limit, so you can pause it there.\\n')
   process.kill(process.pid, 'SIGKILL')
 }, everyMs)
 `

@@ -31,7 +31,9 @@ it('A service that loops without a pause ends the program, which names it', { ti
     encoding: 'utf8',
   })
   expect({ stderr, signal }).toEqual({
-    stderr: 'SIMULATION_STUCK: b was called, and nothing else has run for 1 s\n',
+    stderr:
+      'SIMULATION_STUCK: b was called, and nothing else has run for 1 s\n' +
+      'Look for a synchronous loop or wait. Under node --inspect there is no such limit, so you can pause it there.\n',
     signal: 'SIGKILL',
   })
 })
