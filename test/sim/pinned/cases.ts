@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { appendFile, readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { drawScenario, parseScenario, type Host, type PlayOptions, type Scenario } from '../../../sim/index.ts'
+import { FAILOVER_CASE } from './failover.ts'
 import { type FeatureService, featureService } from './features.ts'
 import { LIFECYCLE_CASES } from './lifecycle.ts'
 import { START_CASES } from './starts.ts'
@@ -71,7 +72,7 @@ const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
 const DRAWN = [1, 2, 3]
 
 /** Key: name. */
-export const CASES: ReadonlyMap<string, Case> = new Map([...writtenCases(), ...drawnCases(), ...LIFECYCLE_CASES, ...START_CASES].map((one) => [one.name, one]))
+export const CASES: ReadonlyMap<string, Case> = new Map([...writtenCases(), ...drawnCases(), ...LIFECYCLE_CASES, ...START_CASES, FAILOVER_CASE].map((one) => [one.name, one]))
 
 function writtenCases(): readonly Case[] {
   const names = readdirSync(SCENARIOS).filter((file) => file.endsWith('.json')).map((file) => file.slice(0, -'.json'.length)).sort()
