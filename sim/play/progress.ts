@@ -2,6 +2,7 @@
 import timers from 'node:timers'
 import { fittingStart } from '../../src/cli/cells.ts'
 import { CLEAR_LINE, duration, type Output } from '../../src/cli/text.ts'
+import { writeOrDrop } from '../simulation/live-output.ts'
 
 const SILENT_MS = 10_000
 const LOGGED_EVERY_MS = 10_000
@@ -71,6 +72,5 @@ const STDERR: Output = {
   get columns() {
     return process.stderr.columns
   },
-  // A closed pipe must not become an uncaught error, which would fail the run.
-  write: (text) => process.stderr.write(text, (error) => error && process.stderr.once('error', () => {})),
+  write: (text) => writeOrDrop(process.stderr, text),
 }

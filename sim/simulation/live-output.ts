@@ -13,10 +13,14 @@ export function printHostLine(atMs: number, host: string, { text, isStderr }: Pr
 export function printLine(line: string, streamName: 'stdout' | 'stderr'): void {
   runHandler(() => {
     const stream = process[streamName]
-    // A closed pipe must not become an uncaught error, which would fail the run.
-    stream.write(`${stream.isTTY ? CLEAR_LINE : ''}${escaped(line)}\n`, (error) => {
-      if (error && !stream.listeners('error').includes(ignore)) stream.on('error', ignore)
-    })
+    writeOrDrop(stream, `${stream.isTTY ? CLEAR_LINE : ''}${escaped(line)}\n`)
+  })
+}
+
+/** A closed pipe must not become an uncaught error, which would fail the run. */
+export function writeOrDrop(stream: NodeJS.WriteStream, text: string): void {
+  stream.write(text, (error) => {
+    if (error && !stream.listeners('error').includes(ignore)) stream.on('error', ignore)
   })
 }
 
