@@ -103,6 +103,7 @@ async function runHere<S, M>(
   if (run !== undefined && hasFailed(run)) {
     await record(check, run)
     time.enter(`shrinking run ${grouped(coverage.runs)}`, { countsRuns: true })
+    time.showFailure(run.report.outcome.message)
     throw await shrunkError(check, trials.plan, run, realClock.now() - startMs)
   }
   if (earlier?.kind === 'failed') {

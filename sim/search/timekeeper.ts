@@ -3,12 +3,14 @@ import { duration, grouped } from '../../src/cli/text.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import type { RunOptions } from '../play/options.ts'
 import { everyMoment, Progress, realClock } from '../play/progress.ts'
+import { brief } from '../simulation/plain-text.ts'
 import { type RunStatus, RunWatch } from './run-watch.ts'
 
 const TIME_IS_UP = 'the search has reached its timeLimitMs, or was aborted'
 
 /** A final condition is stuck if no event has run for this long, and for twice as long as any run took. */
 const STUCK_MS = 1000
+const FAILURE_LENGTH = 120
 
 /** A run in a worker. */
 export interface RemoteRun<Result> {
@@ -33,6 +35,7 @@ export class Timekeeper<S, M> implements Disposable {
   #remote: { readonly run: RemoteRun<unknown>; readonly abandon: () => void } | undefined
   #phase = ''
   #countsRuns = false
+  #failure = ''
   #hasCutRun = false
   #longestRunMs = 0
   #stuckIn: string | undefined
@@ -82,6 +85,11 @@ export class Timekeeper<S, M> implements Disposable {
     this.#phase = phase
     this.#countsRuns = countsRuns
     this.#local.resetCount()
+  }
+
+  /** Shrinking can take minutes, which nobody should wait for to learn of a mistake in the test. */
+  showFailure(message: string): void {
+    this.#failure = `; ${brief(message.split('\n', 1)[0] ?? '', FAILURE_LENGTH)}`
   }
 
   /** The same options for runs that show progress and end at the limit. After it, they reject without starting. */
@@ -153,6 +161,6 @@ export class Timekeeper<S, M> implements Disposable {
 
   #text(): string {
     const count = this.#countsRuns ? `, attempt ${grouped(this.#status.runs)}` : ''
-    return `${this.#phase}${count}, ${this.position}`
+    return `${this.#phase}${count}, ${this.position}${this.#failure}`
   }
 }

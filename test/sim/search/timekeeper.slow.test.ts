@@ -43,7 +43,7 @@ describe('Progress', () => {
 
   it('names the shrinking', async () => {
     await failure({ ...broken, shrinkRuns: 3, onSimulation: slowRun(4, 10_000) })
-    expect(lines.join()).toMatch(/10 s, shrinking run 1, attempt \d/)
+    expect(lines.join()).toMatch(/10 s, shrinking run 1, attempt \d.*; not always: no removal/)
   })
 
   it('is shown by shrink(), unless the caller follows it', async () => {
