@@ -8,6 +8,8 @@ const FAULTS = 2
 const NEAR_FAULT = 3
 const LAST = 3
 const LAST_WITHOUT_FAULTS = 10
+/** And the first after a fault for this many commands, or it would seem that a poll or a subscription never resumed. */
+const COMMANDS = 6
 /** And this many that have an ID which the failure names. */
 const WITH_ID = 4
 const WORD = /[\w-]{3,}/g
@@ -22,20 +24,32 @@ export function queryExcerpt(log: QueryLog, headline: string): readonly string[]
       ? ['The last commands and queries:', LAST_WITHOUT_FAULTS]
       : ['The commands and queries around the last faults, and at the end:', LAST]
   const shown = inOrder([...faults.flatMap(around), ...withIdOf(headline, kept), ...kept.slice(-lastCount)])
-  return [heading, ...queryLines(shown, faults)]
+  return [heading, ...queryLines(shown, faults).map(({ text }) => text)]
+}
+
+export interface QueryLine {
+  readonly atMs: number
+  /** Undefined for a fault. */
+  readonly client: string | undefined
+  readonly text: string
 }
 
 /** A line for each query, with those of the faults between them. */
-export function queryLines(queries: readonly Query[], faults: readonly FaultQueries[]): readonly string[] {
-  const ofFaults = faults.map(({ atMs, nextNumber, command }) => ({ atMs, number: nextNumber, words: `-- ${command}` }))
+export function queryLines(queries: readonly Query[], faults: readonly FaultQueries[]): readonly QueryLine[] {
+  const ofFaults = faults.map(({ atMs, nextNumber, command }) => ({
+    atMs,
+    number: nextNumber,
+    client: undefined,
+    words: `-- ${command}`,
+  }))
   const ofQueries = queries.map(({ atMs, number, client, backend, text, outcome = 'no reply' }, index) => {
     const omitted = number - (queries[index - 1]?.number ?? -1) - 1
     const gap = omitted === 0 ? '' : `  [${omitted} omitted before]`
-    return { atMs, number, words: `${client} to ${backend}: ${text} -> ${outcome}${gap}` }
+    return { atMs, number, client, words: `${client} to ${backend}: ${text} -> ${outcome}${gap}` }
   })
   return [...ofFaults, ...ofQueries]
     .sort((one, other) => one.number - other.number)
-    .map(({ atMs, words }) => escaped(`${timeText(atMs).padStart(14)}  ${words}`))
+    .map(({ atMs, client, words }) => ({ atMs, client, text: escaped(`${timeText(atMs).padStart(14)}  ${words}`) }))
 }
 
 /** Prefers the hosts that the fault names, and what they send again after it. */
@@ -50,7 +64,9 @@ function around(fault: FaultQueries): readonly Query[] {
   const repeats = before.flatMap(
     ({ client, text }) => after.find((later) => later.client === client && later.text === text) ?? [],
   )
-  return [...before, ...after.slice(0, NEAR_FAULT), ...repeats]
+  const commands = after.map(({ text }) => text.split(' ', 1)[0])
+  const firsts = after.filter((_, index) => commands.indexOf(commands[index]) === index)
+  return [...before, ...after.slice(0, NEAR_FAULT), ...repeats, ...firsts.slice(0, COMMANDS)]
 }
 
 /** An ID is a word with a digit, as in `order o46 was sold twice`. */

@@ -134,6 +134,8 @@ class Labels {
   /** What is taken in the row itself, and in the line below it. */
   readonly #beside: Span[] = []
   readonly #below: Span[] = []
+  /** A burst of equal marks would otherwise get a label on each side, over times at which nothing happened. */
+  readonly #placed = new Set<string>()
 
   constructor(row: Span, y: number, items: readonly Span[]) {
     this.#row = row
@@ -147,14 +149,17 @@ class Labels {
 
   /** Inside the item, after it or before it. An important label may also go below it. */
   add(item: Span, whole: string, isImportant: boolean): void {
+    if (this.#placed.has(whole)) return
     const [[left, right], [from, to]] = [this.#row, item]
-    const words = cutTo(whole, right - left - 8)
+    // A longer one would touch its item with neither end.
+    const words = cutTo(whole, Math.max(right - from, to - left) - 8)
     const wide = textWidth(words)
     const isFree = (start: number, taken: readonly Span[]): boolean =>
       start >= left && start + wide <= right && !taken.some((other) => overlap(other, [start, start + wide]))
     const isClear = (start: number): boolean =>
       this.#items.every((other) => !overlap(other, [start, start + wide]) || overlap(other, item))
     const place = (start: number, taken: Span[], y: number): void => {
+      this.#placed.add(whole)
       taken.push([start - SPACING, start + wide + SPACING])
       this.svg +=
         start < from
@@ -164,8 +169,11 @@ class Labels {
     const inside = wide + 4 <= to - from ? [from + 4] : []
     const beside = [...inside, to + 4, from - 6 - wide].find((start) => isFree(start, this.#beside) && isClear(start))
     if (beside !== undefined) return place(beside, this.#beside, this.#y + 12)
-    const below = [from, Math.max(left, to - wide)].find((start) => isImportant && isFree(start, this.#below))
-    if (below !== undefined) place(below, this.#below, this.#y + 11 + CAPTION)
+    const below = [from + 2, to - 5 - wide].find((start) => isImportant && isFree(start, this.#below))
+    if (below === undefined) return
+    // The label may pass under other items, so a line joins it to its own.
+    this.svg += `<path class="curve" d="M${short((below < from ? to : from) - 1.5)} ${this.#y + ROW - 2}v${CAPTION - 3}"/>`
+    place(below, this.#below, this.#y + 11 + CAPTION)
   }
 }
 

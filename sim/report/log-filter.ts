@@ -1,4 +1,4 @@
-/** Filters the log lines in the page. The page gets this function as source text, so it refers to nothing outside itself. */
+/** Filters a list of lines in the page. The page gets this function as source text, so it refers to nothing outside itself. */
 
 /** What it uses of the browser's elements. */
 interface Element {
@@ -9,16 +9,16 @@ interface Element {
   readonly className: string
   readonly value: string
   readonly checked: boolean
-  readonly dataset: { readonly host: string }
+  readonly dataset: { readonly host?: string }
   readonly children: Iterable<Element>
   addEventListener(name: string, listener: () => void): void
 }
 
-export function filterLog(document: { getElementById(id: string): Element | null }): void {
+export function filterLog(document: { getElementById(id: string): Element | null }, listId: string): void {
   const [list, host, text, problems, count, all] = ['lines', 'host', 'text', 'problems', 'count', 'all'].map((name) =>
-    document.getElementById(`log-${name}`),
+    document.getElementById(`${listId}-${name}`),
   )
-  if (!list || !host || !text || !problems || !count || !all) return
+  if (!list || !host || !text || !count || !all) return
   const rows = [...list.children].map((row) => ({ row, content: row.textContent.toLowerCase() }))
   // Laying out all rows of a full log takes seconds.
   const FIRST_SHOWN = 1000
@@ -26,8 +26,8 @@ export function filterLog(document: { getElementById(id: string): Element | null
     const wanted = text.value.toLowerCase()
     let matches = 0
     for (const { row, content } of rows.toReversed()) {
-      const isOtherHost = host.value !== '' && host.value !== row.dataset.host
-      const isMatch = !isOtherHost && !(problems.checked && row.className === '') && content.includes(wanted)
+      const isOtherHost = host.value !== '' && host.value !== (row.dataset.host ?? host.value)
+      const isMatch = !isOtherHost && !(problems?.checked && row.className === '') && content.includes(wanted)
       if (isMatch) matches++
       row.hidden = !isMatch || matches > most
     }
@@ -38,7 +38,7 @@ export function filterLog(document: { getElementById(id: string): Element | null
     list.scrollTop = list.scrollHeight
   }
   text.addEventListener('input', () => apply(FIRST_SHOWN))
-  for (const control of [host, problems]) control.addEventListener('change', () => apply(FIRST_SHOWN))
+  for (const control of [host, problems]) control?.addEventListener('change', () => apply(FIRST_SHOWN))
   all.addEventListener('click', () => apply(Infinity))
   apply(FIRST_SHOWN)
 }

@@ -1,5 +1,5 @@
 /** Finds the level and the message of a log line: the JSON of pino, winston and bunyan, or plain text. */
-import { abridged, OMISSION } from '../kernel/long-lines.ts'
+import { abridged, OMISSION, startOf } from '../kernel/long-lines.ts'
 
 export type Severity = 'error' | 'warning' | 'normal'
 
@@ -50,7 +50,7 @@ export function summaryOf(line: ParsedLine, text: string): string {
   const room = SUMMARY_CHARACTERS - headline.length
   const others = room > 0 ? otherFields(line, text) : ''
   if (others === '') return headline
-  return `${headline} ${others.length <= room ? others : `${others.slice(0, room)}…`}`
+  return `${headline} ${others.length <= room ? others : `${startOf(others, room)}…`}`
 }
 
 /** As JSON; empty if there are none. */

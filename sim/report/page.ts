@@ -360,8 +360,9 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     const going = bands.filter((band) => band.fromMs <= nowMs && band.fromMs < band.toMs && (nowMs < band.toMs || band.toMs === endMs)).map(({ label }) => (label.length > 24 ? label : label.replaceAll(' ', '\u00a0').replaceAll('|', '|\u2060')))
     // Beside a failure, praise for the member lists would read as a verdict on the run.
     const right = share < 1 ? `${Math.floor(100 * share)}% of the views are correct.` : data.hasFailed ? '' : 'The member lists are up to date.'
-    find('aside h2').textContent = `${size === 1 ? 'What happened until' : 'Who sees whom at'} ${seconds(nowMs)}`
-    find('#now').textContent = `${size === 1 ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}${brokenLinksText()}`
+    const lacksViews = size === 1 || size === data.memberless.length
+    find('aside h2').textContent = `${lacksViews ? 'What happened until' : 'Who sees whom at'} ${seconds(nowMs)}`
+    find('#now').textContent = `${lacksViews ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}${brokenLinksText()}`
     for (const [name, { left, width }] of Object.entries(data.drawings)) {
       const plot = find(`.plot.${name}`)
       const part = scale.at(nowMs)
@@ -434,7 +435,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   }
   document.documentElement.addEventListener('keydown', (event) => {
     const { key, target } = event
-    if (event.altKey || event.ctrlKey || event.metaKey || target.closest('#log-lines, .filters') !== null) return
+    if (event.altKey || event.ctrlKey || event.metaKey || target.closest('.lines, .filters') !== null) return
     // Elsewhere these two scroll the page.
     if ((key === 'Home' || key === 'End') && target.closest('.plot') === null) return
     // Changes that follow one another closely are one press of the key.
@@ -449,7 +450,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     moveTo(move?.() ?? nowMs, move !== undefined)
   })
   document.documentElement.addEventListener('click', ({ target }) => {
-    const line = target.closest('#log-lines > *')
+    const line = target.closest('.lines > *')
     if (line === null) return
     const { top } = line.getBoundingClientRect()
     moveTo(Number(line.dataset.ms), true)

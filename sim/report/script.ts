@@ -9,7 +9,7 @@ import { TimeScale, Views } from './views.ts'
 /** Declares `show(packed)`, which takes the page's data as deflated JSON in base64. */
 export const PAGE_SCRIPT: string = `${[Views, TimeScale, page, filterLog].join('\n')}
 async function show(packed) {
-  filterLog(document)
+  for (const id of ['log', 'queries']) filterLog(document, id)
   const bytes = Uint8Array.from(atob(packed), (character) => character.charCodeAt(0))
   const json = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'))
   page(window, await new Response(json).json(), Views, TimeScale)

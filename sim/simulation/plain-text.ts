@@ -1,6 +1,7 @@
 /** The user's values as text, for the trace and for the events of a failure. */
 import { nestedMessages } from '../../src/thrown.ts'
 import { isError, isPlainObject } from '../../src/input/realm.ts'
+import { startOf } from '../kernel/long-lines.ts'
 
 const BRIEF_LENGTH = 60
 
@@ -17,7 +18,7 @@ export function plainText(value: unknown): string {
 
 /** As much of a text as leaves room for others in a line. */
 export function brief(text: string, length: number = BRIEF_LENGTH): string {
-  return text.length <= length ? text : `${text.slice(0, length).replace(/[\ud800-\udbff]$/, '')}…`
+  return text.length <= length ? text : `${startOf(text, length).replace(/[\ud800-\udbff]$/, '')}…`
 }
 
 /** With the errors within it, since `fetch` says only that it failed. */

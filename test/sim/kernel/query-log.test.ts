@@ -25,6 +25,23 @@ it('shows what the host of a fault sent before it and again after it, through fl
   expect(message()).toMatch(/m0 to db: INCR sold -> OK\n.*-- reset m0\n[^]*INCR sold -> OK {2}\[2 omitted before\]/)
 })
 
+it('shows that each command resumes after a fault', () => {
+  const { journal, query, message } = setUp()
+  query('m0', 'ZRANGE changes 57')
+  journal.disturbed('fail over db')
+  query('m0', 'SET flag on', 7)
+  query('m0', 'SUBSCRIBE events')
+  query('m0', 'ZRANGE changes 60', 3)
+  query('m0', 'GET flag', 500)
+  expect(message()).toMatch(/SUBSCRIBE events.*\n.*ZRANGE changes 60.*\n.*GET flag/)
+})
+
+it.each([0, 1, 2, 3, 4])('cuts no number of a long query in two, with %i more characters', (count) => {
+  const { query, message } = setUp()
+  query('m0', `${'x'.repeat(count)}(${'1234,'.repeat(99)})${'x'.repeat(count)}`)
+  expect(new Set(message().split('to db:')[1].match(/\d+/g))).toEqual(new Set(['1234']))
+})
+
 it('shows the queries with an ID that the failure names', () => {
   const { query, message } = setUp()
   for (const id of ['o46', 'o467']) query('m0', `SET order:${id} sold`)

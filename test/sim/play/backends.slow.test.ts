@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
-import { reportHtml } from '../../../sim/report/html.ts'
+import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { answersNode } from '../node/hosts.ts'
 import { generateScenario } from '../plans.ts'
@@ -23,6 +23,19 @@ describe('A backend', () => {
     expect(html).toContain('<h1>2 members</h1>')
     expect(html).toContain('Seed 1: 2 members.')
     expect(html).not.toContain('No member on')
+  })
+
+  it('leaves a report without members free of membership, and a burst of refusals has one label', async () => {
+    await using sim = new Simulation({ seed: 1, members: 2, program: () => ({ entry }), backends: { db: { entry } } })
+    await sim.run(9370)
+    sim.failover('db', 5000)
+    for (let attempt = 0; attempt < 4; attempt++) {
+      await sim.call('m0', () => count().catch(() => {}))
+      await sim.run(1013)
+    }
+    await sim.run(9370)
+    expect(reportHtml(sim.history).split(/<\/?main>/)[1]).not.toMatch(/member|listed|Accuracy|square/)
+    expect(reportSvg(sim.history).match(/class="label"[^>]*>TCP connection to db:5000 refused/g)).toHaveLength(1)
   })
 
   it.each([1, 50])('is ready before %i members start, and is not one of them', async (members) => {

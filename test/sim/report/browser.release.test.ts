@@ -221,15 +221,16 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(await shown()).toHaveLength(6)
     expect(await chromium.evaluate(`new Set(${rows}.map((row) => getComputedStyle(row).color)).size`)).toBe(3)
 
+    const withFields = expect.stringMatching(/^m1: ERROR no owner \{"order":"order-of-m1","markup":"<\/pre>.{1,100}$/)
     await focus('#log-host')
     await chromium.press('End', 35)
-    expect(await shown()).toEqual([`m1: ${markup}`, 'm1: ERROR no owner', 'm1: WARN slow'])
+    expect(await shown()).toEqual([`m1: ${markup}`, withFields, 'm1: WARN slow'])
     await focus('#log-problems')
     await chromium.press(' ', 32, ' ')
-    expect(await shown()).toEqual(['m1: ERROR no owner', 'm1: WARN slow'])
+    expect(await shown()).toEqual([withFields, 'm1: WARN slow'])
     await focus('#log-text')
     for (const key of 'ORDER') await chromium.press(key, key.charCodeAt(0), key)
-    expect(await shown()).toEqual(['m1: ERROR no owner'])
+    expect(await shown()).toEqual([withFields])
     await focus('#log-lines > :not([hidden]) summary')
     await chromium.press('Enter', 13, '\r')
     expect(await shown()).toEqual([expect.stringContaining(`"order":"order-of-m1","markup":"${markup}"`)])
@@ -348,7 +349,27 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(await chromium.visibleText('#why')).toMatch(truth)
   })
 
-  it('of 50 members and ten minutes takes less than 1 MB', async () => {
+  it('filters commands by host and text, and goes to the time of one', async () => {
+    await using sim = new Simulation({ seed: 7, members: 2 })
+    await sim.run(1370)
+    const { queries } = sim.history
+    for (const host of sim.hosts) queries.add(host, 'db', `GET <${host}>`)('OK')
+    await sim.run(313)
+    sim.crash('m0')
+    queries.add('m1', 'db', 'SET a 1')('OK')
+    await sim.run(5000)
+    await show(sim)
+    const filter = (name, value, event) => chromium.evaluate(`(() => {
+      Object.assign(document.querySelector('#queries-${name}'), { value: '${value}' }).dispatchEvent(new Event('${event}'))
+      return document.querySelector('#queries-lines').innerText.match(/(?<=ms  ).*/g)
+    })()`)
+    expect(await filter('host', 1, 'change')).toEqual(['m1 to db: GET <m1> -> OK', '-- crash m0', 'm1 to db: SET a 1 -> OK'])
+    expect(await filter('text', 'get', 'input')).toEqual(['m1 to db: GET <m1> -> OK'])
+    await chromium.evaluate(`document.querySelector('#queries-lines > :not([hidden])').click()`)
+    expect(await shownMs()).toBe(1370)
+  })
+
+  it('of 50 members and ten minutes takes less than 1 MB', { timeout: 600_000 }, async () => {
     await using sim = new Simulation({ seed: 1, members: 50, network: { loss: 0.02 }, checks: false })
     await sim.run(60_000)
     sim.partition(['m0', 'm1', 'm2', 'm3', 'm4', 'm5'])

@@ -1,7 +1,10 @@
 /** Commands and replies as short text for people, without passwords. */
+import { startOf } from '../../../kernel/long-lines.ts'
 import type { Value } from './core.ts'
 
-const WORD_BYTES = 60
+/** A small JSON value is shown whole. Of a longer word, less is shown, to leave room for the others. */
+const WHOLE_BYTES = 90
+const START_CHARACTERS = 60
 const WORDS = 24
 const SCRIPT_KEYS = 2
 const SHA_DIGITS = 8
@@ -58,9 +61,10 @@ function valueText({ kind, value, items, entries, code, message }: Value, depth:
 }
 
 function wordText(bytes: Buffer): string {
-  const start = bytes.toString('utf8', 0, WORD_BYTES)
-  // The cut may split a character.
-  const text = bytes.length > WORD_BYTES ? `${start.replace(/\ufffd$/, '')}…` : start
+  const start = bytes.toString('utf8', 0, WHOLE_BYTES)
+  // Either cut may split a character.
+  const text =
+    bytes.length > WHOLE_BYTES ? `${startOf(start, START_CHARACTERS).replace(/[\ufffd\ud800-\udbff]$/, '')}…` : start
   if (/\ufffd|[^\P{Cc}\s]/u.test(text)) return `(${bytes.length} bytes)`
   return /^\S+$/.test(text) ? text : JSON.stringify(text)
 }

@@ -81,6 +81,15 @@ const CHECKS = {
     sim.failover('redis', 1700)
     assert.deepEqual(await send(['rpush jobs a', 'llen jobs', 'publish news a']), [1, 1, 0])
   },
+  async 'a report shows what a script has published'() {
+    const { sim, send } = await started()
+    await send([['eval', "redis.call('publish', 'news', 'a')", 0], 'publish news b'])
+    await sim.report('published.html')
+    assert.deepEqual(readFileSync('published.html', 'utf8').match(/(?<=to redis: )(?:PUBLISH|INFO)[^<]*/g), [
+      'PUBLISH news a (in a script) -> received by 0',
+      'PUBLISH news b -> 0',
+    ])
+  },
   async 'fixtures load once'() {
     const { send, restart } = await started({
       redis: { ...server, entry: 'fixtures.mjs', argv: [String(server.entry)] },
