@@ -16,14 +16,14 @@ export function boundedLine(text: string, omitted: number = 0): string {
 export function abridged(text: string, most: number): string {
   if (text.length <= most) return text
   const [head, tail] = endsOf(text, most / 2)
-  const splitsNumber = /\d/.test(text.charAt(text.length - tail.length - 1))
-  return `${startOf(text, head.length)} … ${splitsNumber ? tail.replace(/^\d{1,20}\b(?=.)/, '') : tail}`
+  const splitsNumber = /[\d.]/.test(text.charAt(text.length - tail.length - 1))
+  return `${startOf(text, head.length)} … ${splitsNumber ? tail.replace(/^[\d.]{1,20}(?=[^\w.])/, '') : tail}`
 }
 
 /** At most `length` characters. It leaves out a number that the cut would split, since the part would read as another number. */
 export function startOf(text: string, length: number): string {
   const start = text.slice(0, length)
-  return /\d/.test(text.charAt(length)) ? start.replace(/(?<=\W)\d{1,20}$/, '') : start
+  return /[\d.]/.test(text.charAt(length)) ? start.replace(/(?<=[^\w.])[\d.]{1,20}$/, '') : start
 }
 
 function endsOf(text: string, length: number): readonly [head: string, tail: string] {

@@ -1,4 +1,5 @@
 /** Draws the application: a lane per lease with a row per holder, and a row of marks per host and kind. */
+import { abridged } from '../kernel/long-lines.ts'
 import type { Mark, MarkKind, Term } from './application.ts'
 import type { Picture } from './picture.ts'
 import { cutTo, headingWidth, rowLabel, short, text, textWidth } from './svg.ts'
@@ -134,7 +135,7 @@ class Labels {
   /** What is taken in the row itself, and in the line below it. */
   readonly #beside: Span[] = []
   readonly #below: Span[] = []
-  /** A burst of equal marks would otherwise get a label on each side, over times at which nothing happened. */
+  /** A repeat goes only after its item. Before a burst of equal marks, it would suggest an earlier start. */
   readonly #placed = new Set<string>()
 
   constructor(row: Span, y: number, items: readonly Span[]) {
@@ -149,10 +150,9 @@ class Labels {
 
   /** Inside the item, after it or before it. An important label may also go below it. */
   add(item: Span, whole: string, isImportant: boolean): void {
-    if (this.#placed.has(whole)) return
     const [[left, right], [from, to]] = [this.#row, item]
     // A longer one would touch its item with neither end.
-    const words = cutTo(whole, Math.max(right - from, to - left) - 8)
+    const words = withoutMiddle(whole, Math.max(right - from, to - left) - 8)
     const wide = textWidth(words)
     const isFree = (start: number, taken: readonly Span[]): boolean =>
       start >= left && start + wide <= right && !taken.some((other) => overlap(other, [start, start + wide]))
@@ -167,14 +167,24 @@ class Labels {
           : text(start, y, words, 'label', undefined, whole)
     }
     const inside = wide + 4 <= to - from ? [from + 4] : []
-    const beside = [...inside, to + 4, from - 6 - wide].find((start) => isFree(start, this.#beside) && isClear(start))
+    const isRepeat = this.#placed.has(whole)
+    const before = isRepeat ? [] : [from - 6 - wide]
+    const beside = [...inside, to + 4, ...before].find((start) => isFree(start, this.#beside) && isClear(start))
     if (beside !== undefined) return place(beside, this.#beside, this.#y + 12)
     const below = [from + 2, to - 5 - wide].find((start) => isImportant && isFree(start, this.#below))
-    if (below === undefined) return
+    if (below === undefined || isRepeat) return
     // The label may pass under other items, so a line joins it to its own.
     this.svg += `<path class="curve" d="M${short((below < from ? to : from) - 1.5)} ${this.#y + ROW - 2}v${CAPTION - 3}"/>`
     place(below, this.#below, this.#y + 11 + CAPTION)
   }
+}
+
+/** The end of a label has the cause of a failure. */
+function withoutMiddle(whole: string, width: number): string {
+  let words = whole
+  for (let half = cutTo(whole, width).length >> 1; half > 0 && textWidth(words) > width; half--)
+    words = abridged(whole, 2 * half)
+  return words
 }
 
 function overlap([from, to]: Span, [otherFrom, otherTo]: Span): boolean {

@@ -23,11 +23,15 @@ it.each([
 it.each([
   ['SET auth yes', 'SET auth yes'],
   ['SET \u0001\u0002 a\nb', 'SET (2 bytes) "a\\nb"'],
-  [`GET a${'é'.repeat(99)}`, `GET a${'é'.repeat(44)}…`],
-  [`SET a {"${'a'.repeat(55)}":57}`, `SET a {"${'a'.repeat(55)}":57}`],
+  [`GET a${'é'.repeat(99)}`, `GET a${'é'.repeat(29)}…`],
   [`SET a {"${'a'.repeat(55)}":57,"${'b'.repeat(55)}":1}`, `SET a {"${'a'.repeat(55)}":…`],
   [`DEL${' a'.repeat(30)}`, `DEL${' a'.repeat(24)} (6 more)`],
   ['EVALSHA 0123456789abcdef 5 a b c d e job-7', 'EVALSHA 01234567… 5 a b (3 more keys) job-7'],
 ])('writes command %# briefly', (line, text) => {
   expect(commandText(...parsed(line))).toBe(text)
+})
+
+it('shows a small JSON value of a reply whole', () => {
+  const json = `{"${'a'.repeat(80)}":57}`
+  expect(replyText(...parsed('GET a'), { kind: 'bulk-string', value: Buffer.from(json) })).toBe(json)
 })

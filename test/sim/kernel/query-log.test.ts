@@ -38,8 +38,14 @@ it('shows that each command resumes after a fault', () => {
 
 it.each([0, 1, 2, 3, 4])('cuts no number of a long query in two, with %i more characters', (count) => {
   const { query, message } = setUp()
-  query('m0', `${'x'.repeat(count)}(${'1234,'.repeat(99)})${'x'.repeat(count)}`)
-  expect(new Set(message().split('to db:')[1].match(/\d+/g))).toEqual(new Set(['1234']))
+  query('m0', `${'x'.repeat(count)}(${'12.4,'.repeat(99)})${'x'.repeat(count)}`)
+  expect(
+    new Set(
+      message()
+        .split('to db:')[1]
+        .match(/[\d.]+/g),
+    ),
+  ).toEqual(new Set(['12.4']))
 })
 
 it('shows the queries with an ID that the failure names', () => {

@@ -2,9 +2,9 @@
 import { startOf } from '../../../kernel/long-lines.ts'
 import type { Value } from './core.ts'
 
-/** A small JSON value is shown whole. Of a longer word, less is shown, to leave room for the others. */
-const WHOLE_BYTES = 90
-const START_CHARACTERS = 60
+/** A command's arguments share a line, and a reply is often one small JSON value. */
+const ARGUMENT_BYTES = 60
+const VALUE_BYTES = 90
 const WORDS = 24
 const SCRIPT_KEYS = 2
 const SHA_DIGITS = 8
@@ -23,7 +23,7 @@ const BEFORE_PASSWORD: ReadonlyMap<string, RegExp> = new Map([
 /** `name` is in upper case. */
 export function commandText(name: string, args: readonly Buffer[]): string {
   const visible = visibleCount(name, args)
-  const words = [name, ...args.slice(0, Math.min(visible, WORDS)).map(wordText)]
+  const words = [name, ...args.slice(0, Math.min(visible, WORDS)).map((arg) => wordText(arg, ARGUMENT_BYTES))]
   if (name.startsWith('EVAL')) shortenScriptCall(words)
   if (visible < args.length) words.push('(hidden)')
   else if (args.length > WORDS) words.push(`(${args.length - WORDS} more)`)
@@ -55,16 +55,15 @@ function visibleCount(name: string, args: readonly Buffer[]): number {
 function valueText({ kind, value, items, entries, code, message }: Value, depth: number): string {
   if (kind === 'error') return [code ?? [], message].flat().join(' ')
   const parts = items ?? entries?.slice(0, ITEMS).flat()
-  if (parts === undefined) return Buffer.isBuffer(value) ? wordText(value) : String(value ?? 'nil')
+  if (parts === undefined) return Buffer.isBuffer(value) ? wordText(value, VALUE_BYTES) : String(value ?? 'nil')
   const shown = parts.slice(0, depth === 0 ? 0 : ITEMS).map((part) => valueText(part, depth - 1))
   return `[${(shown.length < parts.length ? [...shown, '…'] : shown).join(', ')}]`
 }
 
-function wordText(bytes: Buffer): string {
-  const start = bytes.toString('utf8', 0, WHOLE_BYTES)
-  // Either cut may split a character.
-  const text =
-    bytes.length > WHOLE_BYTES ? `${startOf(start, START_CHARACTERS).replace(/[\ufffd\ud800-\udbff]$/, '')}…` : start
+function wordText(bytes: Buffer, mostBytes: number): string {
+  const start = bytes.toString('utf8', 0, mostBytes + 1)
+  // The cut may split a character.
+  const text = bytes.length > mostBytes ? `${startOf(start, start.length - 1).replace(/[\ud800-\udbff]$/, '')}…` : start
   if (/\ufffd|[^\P{Cc}\s]/u.test(text)) return `(${bytes.length} bytes)`
   return /^\S+$/.test(text) ? text : JSON.stringify(text)
 }

@@ -5,12 +5,12 @@ import { clientLog } from '../../../service/backend-channel.ts'
 import { commandText, replyText } from './command-text.ts'
 import { core, type SessionOptions } from './core.ts'
 import { nameOf, warnOfMissingSubcommand } from './missing-commands.ts'
-import { onPublish } from './publications.ts'
+import { takePublicationNote } from './publications.ts'
 import { SocketTransport } from './transport.ts'
 
 const RUNS_LUA = /^(?:EVAL|FCALL)/
 /** Clients send these at each login, so they would fill the lines after a fault. */
-const UNRECORDED = /^CLIENT (?:SETINFO|MAINT_NOTIFICATIONS) |^INFO$/i
+const UNRECORDED = /^CLIENT (?:SETINFO|MAINT_NOTIFICATIONS) /i
 
 export function serve(socket: Socket, shared: SessionOptions): void {
   const log = clientLog(socket.remoteAddress)
@@ -20,22 +20,19 @@ export function serve(socket: Socket, shared: SessionOptions): void {
   // A blocked command must not take another item.
   transport.signal.addEventListener('abort', () => session.close())
 
-  let runsLua = false
-  onPublish(session, (name, args, { value }) => {
-    if (runsLua) log.query(`${commandText(name, args)} (in a script)`)(`received by ${replyText(name, args, value)}`)
-  })
-
+  let infoCount = 0
   let luaLoaded: Promise<unknown> | undefined
   const execute = session.execute.bind(session)
   session.execute = async (command, args) => {
     const name = nameOf(command)
-    runsLua = RUNS_LUA.test(name)
     // Loading takes several events. Within a transaction, a crash could then leave half of it done.
-    if (runsLua) await (luaLoaded = shared.server.getLuaRuntime())
+    if (RUNS_LUA.test(name)) await (luaLoaded = shared.server.getLuaRuntime())
     const text = commandText(name, args)
-    const recordReply = UNRECORDED.test(text) ? undefined : log.query(text)
+    // ioredis asks at each login whether the server is ready.
+    const isReadyCheck = text === 'INFO' && infoCount++ === 0
+    const recordReply = isReadyCheck || UNRECORDED.test(text) ? undefined : log.query(text)
     const result = await execute(command, args)
-    recordReply?.(replyText(name, args, result.value))
+    recordReply?.(replyText(name, args, result.value) + takePublicationNote(session, name))
     warnOfMissingSubcommand(name, args, result)
     return result
   }

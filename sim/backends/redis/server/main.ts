@@ -5,7 +5,7 @@ import { core } from './core.ts'
 import { handleMissingCommands } from './missing-commands.ts'
 import { omitValuesFromEvents } from './mutation-events.ts'
 import { persist } from './persistence.ts'
-import { reportPublications } from './publications.ts'
+import { countPublications } from './publications.ts'
 import { useStableCursors } from './scan.ts'
 import { TurnQueue } from './turn-queue.ts'
 
@@ -27,7 +27,7 @@ setInterval(() => {
 const executor = core.createRedisCommandExecutor()
 handleMissingCommands(executor)
 useStableCursors(executor)
-reportPublications(executor)
+countPublications(executor)
 
 const shared = { server, executor, turnQueue: new TurnQueue() }
 const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }

@@ -1,22 +1,30 @@
-/** Reports each published message to its client's connection. A script's own reply does not show that nobody received it. */
-import type { Definition, Executor, Result, Session } from './core.ts'
+/** Counts what each client publishes. A script's own reply does not show that nobody received its message. */
+import type { Definition, Executor, Session } from './core.ts'
 
-type Listener = (name: string, args: readonly Buffer[], result: Result) => void
-
-const listeners = new WeakMap<Session, Listener>()
-
-export function onPublish(session: Session, listener: Listener): void {
-  listeners.set(session, listener)
+interface Counts {
+  readonly published: number
+  readonly delivered: number
 }
 
-export function reportPublications(executor: Executor): void {
+const bySession = new WeakMap<Session, Counts>()
+
+export function countPublications(executor: Executor): void {
   for (const name of ['publish', 'spublish']) {
-    const definition = executor.getCommandDefinition(name) as Definition<{ channel: Buffer; message: Buffer }>
+    const definition = executor.getCommandDefinition(name) as Definition<unknown>
     const execute = definition.execute.bind(definition)
     definition.execute = (args, context) => {
       const result = execute(args, context)
-      listeners.get(context.session)?.(name.toUpperCase(), [args.channel, args.message], result)
+      const { published = 0, delivered = 0 } = bySession.get(context.session) ?? {}
+      bySession.set(context.session, { published: published + 1, delivered: delivered + Number(result.value?.value) })
       return result
     }
   }
+}
+
+/** Must be called after each command. Returns what to add to its reply, if anything. */
+export function takePublicationNote(session: Session, command: string): string {
+  const counts = bySession.get(session)
+  bySession.delete(session)
+  if (counts === undefined || command.endsWith('PUBLISH')) return ''
+  return ` (published ${counts.published}, delivered ${counts.delivered})`
 }

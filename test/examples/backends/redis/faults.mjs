@@ -83,12 +83,13 @@ const CHECKS = {
   },
   async 'a report shows what a script has published'() {
     const { sim, send } = await started()
-    await send([['eval', "redis.call('publish', 'news', 'a')", 0], 'publish news b'])
+    const script = ['eval', "for i = 1, 320 do redis.call('publish', 'news', i) end", 0]
+    await send([script, 'publish news b', 'multi', script, 'exec', 'info'])
     await sim.report('published.html')
-    assert.deepEqual(readFileSync('published.html', 'utf8').match(/(?<=to redis: )(?:PUBLISH|INFO)[^<]*/g), [
-      'PUBLISH news a (in a script) -> received by 0',
-      'PUBLISH news b -> 0',
-    ])
+    const report = readFileSync('published.html', 'utf8')
+    assert.deepEqual(report.match(/(?<=to redis: )\w+(?=.*\(published 320, delivered 0\))/g), ['EVAL', 'EXEC'])
+    assert.match(report, /PUBLISH news b \S+ 0</)
+    assert.equal(report.match(/to redis: INFO/g).length, 1)
   },
   async 'fixtures load once'() {
     const { send, restart } = await started({
