@@ -49,17 +49,20 @@ export function boundTo(node: SimulatedNode, original: Callable, enter: Enter = 
   }
 }
 
-const NEWEST_COPY = Symbol.for('rollcall.newestSimulator')
+const ACTIVE_COPY = Symbol.for('rollcall.activeSimulator')
 const THIS_COPY = Symbol('simulator')
 
-/** Jest loads a simulator for each test file. The patches of earlier ones stay, and would take the hosts of this one for direct calls. */
+/**
+ * Jest loads a simulator for each test file, and Node loads one more for the property modules of them all. The patches of each stay, and
+ * would take another's hosts for direct calls. So only the one that has run last reads the stack.
+ */
 export function takeOverStackChecks(): void {
-  Object.defineProperty(mainProcess, NEWEST_COPY, { value: THIS_COPY, configurable: true })
+  Object.defineProperty(mainProcess, ACTIVE_COPY, { value: THIS_COPY, configurable: true })
 }
 
 /** Reads the stack, which takes microseconds. */
 export function isCalledByProgram(): boolean {
-  if (scripts.size === 0 || Reflect.get(mainProcess, NEWEST_COPY) !== THIS_COPY) return false
+  if (scripts.size === 0 || Reflect.get(mainProcess, ACTIVE_COPY) !== THIS_COPY) return false
   const site = directCaller()
   return site !== undefined && isInProgram(site)
 }
