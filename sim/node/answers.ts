@@ -7,6 +7,7 @@
 import type { Timer } from '../../src/surroundings.ts'
 import { warnUnpatched } from '../service/guard/warn.ts'
 import type { NodeHost } from '../service/node.ts'
+import { mainProcess } from '../service/main-process.ts'
 import { inThisContext, presentOwner } from '../service/owner.ts'
 
 /** How many processes there were so far, in all simulations. */
@@ -129,7 +130,10 @@ export function replace(holder: object, name: string | symbol, by: (original: Ca
   installPatch(holder, name, value)
 }
 
-const patches = new WeakSet<object>()
+const PATCHES = Symbol.for('rollcall.patches')
+/** Shared by all copies of the simulator, of which a Jest process has several. */
+const patches: WeakSet<object> = Reflect.get(mainProcess, PATCHES) ?? new WeakSet()
+Object.defineProperty(mainProcess, PATCHES, { value: patches })
 
 /** Whether the simulator has installed this function. */
 export function isPatch(value: object): boolean {

@@ -9,7 +9,7 @@ import { SimulationError } from '../kernel/errors.ts'
 import { presentNode } from './answers.ts'
 
 export const mainGlobal = vm.runInThisContext('globalThis') as typeof globalThis
-const IS_SANDBOXED = mainGlobal !== globalThis
+export const IS_SANDBOXED: boolean = mainGlobal !== globalThis
 
 /** The global objects to patch. The test's comes first, because it copies from the other on first use. */
 export const GLOBALS: readonly [typeof globalThis, ...(typeof globalThis)[]] = IS_SANDBOXED

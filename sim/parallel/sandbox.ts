@@ -6,6 +6,7 @@ import { runInThisContext } from 'node:vm'
 import { isError } from '../../src/input/realm.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { PropertyError } from '../search/error.ts'
+import { testActivity } from '../service/activity.ts'
 import { mainProcess } from '../service/main-process.ts'
 
 export const IS_SANDBOXED: boolean = runInThisContext('globalThis') !== globalThis
@@ -19,6 +20,8 @@ export async function outsideSandbox<Exports, Result>(use: (exports: Exports) =>
   } catch (error) {
     const type = [PropertyError, SimulationError].find(({ name }) => isError(error) && error.name === name)
     throw type === undefined ? error : Object.setPrototypeOf(error, type.prototype)
+  } finally {
+    testActivity.emit('resume')
   }
 }
 

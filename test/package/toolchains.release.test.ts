@@ -63,12 +63,14 @@ describe('Test runners', () => {
         'b.jest.cjs': jestTest('jest-commonjs'),
       })
       cpSync(join(ROOT, 'test/package/runners'), project.folder, { recursive: true })
-      await Promise.all([
+      const [, , jest] = await Promise.all([
         node(project, '--test', 'node.mjs'),
         node(project, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals'),
         // In one process, so that the second file meets the patches of the first.
-        node(project, '--experimental-vm-modules', tool('jest/bin/jest.js'), '--runInBand'),
+        run(project.folder, process.execPath, '--experimental-vm-modules', tool('jest/bin/jest.js'), '--runInBand'),
       ])
+      expect(jest.code, jest.errors).toBe(0)
+      expect(jest.errors).not.toContain('Do not start tracers')
 
       const seenBy = (name: string) => JSON.parse(readFileSync(join(project.folder, `${name}.json`), 'utf8'))
       const verdicts = { passing: 'passed', failing: expect.stringContaining('every fetch succeeds') }
@@ -77,6 +79,7 @@ describe('Test runners', () => {
         programProperties: verdicts,
         serviceProperties: verdicts,
         moduleProperty: [[true, 'PROPERTY_FAILED', 'm1 is down', expect.any(String)], seenBy('node').moduleProperty[0]],
+        besideModule: { searches: ['passed', 'passed'], directCall: expect.stringContaining('outside its host') },
         rejection: expect.stringContaining('lost'),
         fakeTimers: expect.stringContaining('cannot work with fake timers'),
       })

@@ -54,7 +54,7 @@ const THIS_COPY = Symbol('simulator')
 
 /**
  * Jest loads a simulator for each test file, and Node loads one more for the property modules of them all. The patches of each stay, and
- * would take another's hosts for direct calls. So only the one that has run last reads the stack.
+ * would take another's hosts for direct calls. So only the one in use reads the stack.
  */
 export function takeOverStackChecks(): void {
   Object.defineProperty(mainProcess, ACTIVE_COPY, { value: THIS_COPY, configurable: true })

@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkProperty, PropertyError, Simulation } from 'rollcall/sim'
+import plain from './plain.sim.mjs'
 
 const program = (NAME) => ({ entry: new URL('./server.mjs', import.meta.url), env: { NAME } })
 
@@ -51,6 +52,17 @@ async function moduleProperty(workers) {
   return [error instanceof PropertyError, error.code, error.cause?.message, error.counterexample?.traceHash]
 }
 
+/** Under Jest, another copy of the simulator runs the module. */
+async function besideModule() {
+  const search = () => outcome(checkProperty(new URL('./plain.sim.mjs', import.meta.url), { workers: 1 }))
+  const sim = new Simulation({ seed: 1, members: 1, program: plain.program })
+  const state = { isSearching: true }
+  const concurrent = search().finally(() => (state.isSearching = false))
+  while (state.isSearching) await sim.run(737)
+  const { tools } = sim.service('m0')
+  return { searches: [await concurrent, await search()], directCall: await outcome(tools.makeMember()) }
+}
+
 async function programRun() {
   const sim = new Simulation({ seed: 1, members: 2, program })
   await sim.run(5000)
@@ -79,6 +91,7 @@ export async function observe(file, timers) {
     programProperties: await properties({ program }, (sim, name) => sim.process(name).stdout.includes('fetch failed')),
     serviceProperties: await properties({ service }, (sim, name) => sim.services.get(name)?.sawFailure),
     moduleProperty: [await moduleProperty(1), await moduleProperty(2)],
+    besideModule: await besideModule(),
     rejection: await simulate(() => void Promise.reject(new Error('lost'))),
   }
   timers.fake()
