@@ -20,9 +20,9 @@ export function abridged(text: string, most: number): string {
   return `${startOf(text, head.length)} … ${splitsNumber ? tail.replace(/^[\d.]{1,20}(?=[^\w.])/, '') : tail}`
 }
 
-/** At most `length` characters. It leaves out a number that the cut would split, since the part would read as another number. */
+/** At most `length` characters. It leaves out a character or a number that the cut would split: a part would read as another. */
 export function startOf(text: string, length: number): string {
-  const start = text.slice(0, length)
+  const [start] = endsOf(text, length)
   return /[\d.]/.test(text.charAt(length)) ? start.replace(/(?<=[^\w.])[\d.]{1,20}$/, '') : start
 }
 

@@ -18,7 +18,7 @@ export function plainText(value: unknown): string {
 
 /** As much of a text as leaves room for others in a line. */
 export function brief(text: string, length: number = BRIEF_LENGTH): string {
-  return text.length <= length ? text : `${startOf(text, length).replace(/[\ud800-\udbff]$/, '')}…`
+  return text.length <= length ? text : `${startOf(text, length)}…`
 }
 
 /** With the errors within it, since `fetch` says only that it failed. */

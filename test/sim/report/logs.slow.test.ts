@@ -49,6 +49,11 @@ describe('A log line', () => {
     expect([line.severity, summaryOf(line, text)]).toEqual([severity, summary])
   })
 
+  it.each(['a', 'ab'])('is not cut within a character, after the message %s', (msg) => {
+    const text = JSON.stringify({ level: 30, msg, text: '😀'.repeat(300) })
+    expect(summaryOf(parseLine(text, false), text)).toMatch(/😀…$/u)
+  })
+
   it.each([1000, 300_000, 1_000_000])('keeps both ends if it is huge and written %i characters at a time', (size) => {
     const text = `a${'x'.repeat(999_998)}z`
     const lines: string[] = []

@@ -63,7 +63,7 @@ function valueText({ kind, value, items, entries, code, message }: Value, depth:
 function wordText(bytes: Buffer, mostBytes: number): string {
   const start = bytes.toString('utf8', 0, mostBytes + 1)
   // The cut may split a character.
-  const text = bytes.length > mostBytes ? `${startOf(start, start.length - 1).replace(/[\ud800-\udbff]$/, '')}…` : start
+  const text = bytes.length > mostBytes ? `${startOf(start, start.length - 1)}…` : start
   if (/\ufffd|[^\P{Cc}\s]/u.test(text)) return `(${bytes.length} bytes)`
   return /^\S+$/.test(text) ? text : JSON.stringify(text)
 }
