@@ -44,7 +44,7 @@ const MOST_LANES = 10
 
 export function drawn(picture: Picture, samples: Samples, traffic: readonly number[], width: number): Drawing {
   const { hosts, endMs, bands, scale } = picture
-  const isAlone = hosts.length === 1 || picture.memberless.length === hosts.length
+  const isAlone = hosts.length === 1 || picture.memberCount === 0
   const groupLabels = rowsOf(picture, 0).texts.filter(({ kind }) => kind === 'soft')
   const left = Math.ceil(Math.max(52, ...hosts.map(({ name }) => Math.min(110, textWidth(name))), textWidth(`${hosts.length} others`), ...groupLabels.map(({ words }) => textWidth(words) + 2))) + 8
   const across = (part: number): number => left + part * (width - left)
@@ -167,8 +167,8 @@ interface Label {
  * In each panel a block for each group of members. Members that something was done to have high rows of their own; those that no observer
  * ever doubted or marked as indirect share one. If the others are too many to be named, they are sorted by when they were first doubted: then noise becomes a curve.
  */
-function rowsOf({ hosts, bands, events, indirect, panels, headings, memberless, backends }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
-  if (memberless.length === hosts.length) return { rows: [], texts: [], height: top }
+function rowsOf({ hosts, bands, events, indirect, panels, headings, memberless, memberCount, backends }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
+  if (memberCount === 0) return { rows: [], texts: [], height: top }
   const special = new Set(bands.flatMap((band) => band.hosts))
   if (special.size * panels.length > 24) special.clear()
   const doubtedMs = panels.map((panel) => {

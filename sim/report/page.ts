@@ -14,6 +14,7 @@ export interface PageData {
   readonly hosts: readonly RecordedHost[]
   /** The hosts that never had a member, such as backends. */
   readonly memberless: readonly number[]
+  readonly memberCount: number
   readonly endMs: number
   /** The moment that is shown first. */
   readonly shownMs: number
@@ -193,7 +194,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
 
   const drawMatrix = (): void => {
     const matrix = find('#matrix')
-    const count = size - data.memberless.length
+    const count = data.memberCount
     matrix.hidden = count <= 1
     if (count <= 1) return
     const side = matrix.clientWidth
@@ -360,7 +361,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     const going = bands.filter((band) => band.fromMs <= nowMs && band.fromMs < band.toMs && (nowMs < band.toMs || band.toMs === endMs)).map(({ label }) => (label.length > 24 ? label : label.replaceAll(' ', '\u00a0').replaceAll('|', '|\u2060')))
     // Beside a failure, praise for the member lists would read as a verdict on the run.
     const right = share < 1 ? `${Math.floor(100 * share)}% of the views are correct.` : data.hasFailed ? '' : 'The member lists are up to date.'
-    const lacksViews = size === 1 || size === data.memberless.length
+    const lacksViews = size === 1 || data.memberCount === 0
     find('aside h2').textContent = `${lacksViews ? 'What happened until' : 'Who sees whom at'} ${seconds(nowMs)}`
     find('#now').textContent = `${lacksViews ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}${brokenLinksText()}`
     for (const [name, { left, width }] of Object.entries(data.drawings)) {
