@@ -36,7 +36,8 @@ export class NoEffectWarnings {
       if (amount === 0) this.#warn(method, `injects no fault: ${name} must not be 0`, [])
   }
 
-  bypassedDisk(method: string, host: string): void {
+  bypassedDisk(fault: 'full-disk' | 'slow-disk', host: string): void {
+    const method = fault === 'full-disk' ? 'fillDisk' : 'slowDisk'
     this.#warn(method, 'does not affect a backend that keeps its data in memory: use pause() or failover()', [host])
   }
 

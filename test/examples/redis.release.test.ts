@@ -42,7 +42,7 @@ it('clients see what they see of a real server, except for the stated limits', a
 })
 
 it('data survives faults, and a failure shows the commands', async () => {
-  expect((await project.node('faults.mjs')).match(/^ok: /gm)).toHaveLength(8)
+  expect((await project.node('faults.mjs')).match(/^ok: /gm)).toHaveLength(10)
 })
 
 it('the search finds the planted bug', async () => {

@@ -9,6 +9,7 @@ import { takePublicationNote } from './publications.ts'
 import { SocketTransport } from './transport.ts'
 
 const RUNS_LUA = /^(?:EVAL|FCALL)/
+const LOGIN = /^(?:AUTH|HELLO|SELECT|CLIENT)$/
 /** Clients send these at each login, so they would fill the lines after a fault. */
 const UNRECORDED = /^CLIENT (?:SETINFO|MAINT_NOTIFICATIONS) /i
 
@@ -20,7 +21,7 @@ export function serve(socket: Socket, shared: SessionOptions): void {
   // A blocked command must not take another item.
   transport.signal.addEventListener('abort', () => session.close())
 
-  let infoCount = 0
+  let isLoggingIn = true
   let luaLoaded: Promise<unknown> | undefined
   const execute = session.execute.bind(session)
   session.execute = async (command, args) => {
@@ -29,7 +30,8 @@ export function serve(socket: Socket, shared: SessionOptions): void {
     if (RUNS_LUA.test(name)) await (luaLoaded = shared.server.getLuaRuntime())
     const text = commandText(name, args)
     // ioredis asks at each login whether the server is ready.
-    const isReadyCheck = text === 'INFO' && infoCount++ === 0
+    const isReadyCheck = isLoggingIn && text === 'INFO'
+    isLoggingIn &&= LOGIN.test(name)
     const recordReply = isReadyCheck || UNRECORDED.test(text) ? undefined : log.query(text)
     const result = await execute(command, args)
     recordReply?.(replyText(name, args, result.value) + takePublicationNote(session, name))

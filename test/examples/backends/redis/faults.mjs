@@ -3,7 +3,7 @@ import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkProperty, Simulation } from 'rollcall/sim'
+import { checkProperty, play, Simulation } from 'rollcall/sim'
 import { redis } from 'rollcall/sim/backends'
 
 const program = () => ({ entry: 'client.mjs' })
@@ -68,6 +68,18 @@ const CHECKS = {
     await sleep(0)
     assert.match(warnings.join('\n'), /^fillDisk\(\) does not affect.*redis.\nslowDisk\(\) does not affect.*redis.$/)
   },
+  async 'so does one before its start, or in a scenario'() {
+    const warnings = []
+    process.on('warning', ({ message }) => warnings.push(message))
+    const hosts = { program, backends: { redis: server } }
+    const sim = new Simulation({ seed: 1, members: 1, ...hosts })
+    sim.fillDisk('redis', 1313)
+    await sim.run(1237)
+    const steps = [{ atMs: 713, do: 'slow-disk', host: 'redis', forMs: 1313, byMs: 7 }]
+    await play({ seed: 1, members: 1, backends: ['redis'], steps }, hosts)
+    await sleep(0)
+    assert.match(warnings.join('\n'), /^fillDisk\(\) does not affect.*redis.\nslowDisk\(\) does not affect.*redis.$/)
+  },
   async 'a failover frees blocked reads and subscriptions'() {
     const { sim, send } = await started()
     await sim.call('m1', async ({ redis }) => {
@@ -90,6 +102,12 @@ const CHECKS = {
     assert.deepEqual(report.match(/(?<=to redis: )\w+(?=.*\(published 320, delivered 0\))/g), ['EVAL', 'EXEC'])
     assert.match(report, /PUBLISH news b \S+ 0</)
     assert.equal(report.match(/to redis: INFO/g).length, 1)
+  },
+  async 'a report shows the INFO of a client without a ready check'() {
+    const { sim } = await started()
+    await sim.call('m0', ({ redis }) => redis.duplicate({ enableReadyCheck: false }).pipeline().ping().info().exec())
+    await sim.report('info.html')
+    assert.equal(readFileSync('info.html', 'utf8').match(/to redis: INFO/g).length, 1)
   },
   async 'fixtures load once'() {
     const { send, restart } = await started({
