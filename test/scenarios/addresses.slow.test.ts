@@ -239,8 +239,10 @@ describe('V5 A member that nobody reaches', () => {
 describe('V5 No member is told that others do not reach it', () => {
   it('whose name an older process has: only that is wrong', async () => {
     const warnings: string[] = []
-    const sim = new Simulation({ seed: 1, members: 4, options: (name) => ({ name: name === 'm3' ? 'm2' : name, seeds: ['m0', 'm1'].filter((seed) => seed !== name) }) })
+    const sim = new Simulation({ seed: 1, members: 3, options: (name) => ({ name: name === 'm3' ? 'm2' : name, seeds: ['m0', 'm1'].filter((seed) => seed !== name) }) })
     sim.partition(['m0', 'm2'])
+    await sim.run(1237)
+    sim.add('m3')
     await sim.run(60_000)
     sim.cluster('m3').on('warning', ({ code }) => warnings.push(code))
     sim.heal()
