@@ -67,7 +67,7 @@ export function subjectsIn(folder: string) {
   const sharedb = (PACKAGE) => ({ ...hosts('sharedb-client.cjs', 'sharedb-server.cjs', { PACKAGE }), ...agreeing })
   const socketIo = (PACKAGE) => ({ ...hosts('socket-client.mjs', 'socket-server.mjs', { PACKAGE }), ...settling })
   const queue = (RESEND) => hosts('redis-queue.mjs', 'redis-server.mjs', { RESEND })
-  const lock = { ...hosts('redis-lock.mjs', 'redis-server.mjs'), ...writingAlone() }
+  const lock = (RETRIES) => hosts('redis-lock.mjs', 'redis-server.mjs', { RETRIES })
   const store = (file) => ({ ...hosts(file, undefined), ...saving })
   return [
     { name: 'sharedb 1.0.0-beta.23', options: sharedb('sharedb-old'), fails: /all copies agree/ },
@@ -76,7 +76,12 @@ export function subjectsIn(folder: string) {
     { name: 'socket.io-client 4.7.5', options: socketIo('socket.io-client') },
     { name: 'ioredis', options: { ...queue('on'), ...pushingOnce }, fails: /no job twice/ },
     { name: 'ioredis without resending', options: { ...queue('off'), ...settling }, fails: /not settled/ },
-    { name: 'redis-semaphore', options: lock, fails: /writers do not alternate/ },
+    { name: 'redis-semaphore', options: lock('default'), fails: /uncaught .* max retries/ },
+    {
+      name: 'redis-semaphore with unlimited retries',
+      options: { ...lock('unlimited'), ...writingAlone() },
+      fails: /writers do not alternate/,
+    },
     { name: 'lowdb', options: store('lowdb.mjs'), fails: /program of .*JSON/ },
     { name: 'write-file-atomic', options: store('write-file-atomic.mjs') },
   ]

@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import Redis from 'ioredis'
 import { Mutex } from 'redis-semaphore'
 
-const redis = new Redis({ host: 'server' }).on('error', (error) => console.log(error.message))
+const retries = process.env.RETRIES === 'unlimited' ? { maxRetriesPerRequest: null } : {}
+const redis = new Redis({ host: 'server', ...retries }).on('error', (error) => console.log(error.message))
 const options = { lockTimeout: 60_000, acquireTimeout: Infinity, retryInterval: 500, onLockLost() {} }
 
 export const state = { rows: 0 }
