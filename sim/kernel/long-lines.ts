@@ -23,7 +23,7 @@ export function abridged(text: string, most: number): string {
 /** At most `length` characters. It leaves out a character or a number that the cut would split: a part would read as another. */
 export function startOf(text: string, length: number): string {
   const [start] = endsOf(text, length)
-  return /[\d.]/.test(text.charAt(length)) ? start.replace(/(?<=[^\w.])[\d.]{1,20}$/, '') : start
+  return /^\.?\d/.test(text.slice(length)) ? start.replace(/(?<=[^\w.])[\d.]{1,20}$/, '') : start
 }
 
 function endsOf(text: string, length: number): readonly [head: string, tail: string] {
