@@ -26,6 +26,7 @@ it.each([
   [`GET a${'é'.repeat(99)}`, `GET a${'é'.repeat(29)}…`],
   [`SET a {"${'a'.repeat(55)}":57,"${'b'.repeat(55)}":1}`, `SET a {"${'a'.repeat(55)}":…`],
   [`SET a ${'a'.repeat(56)}:503.Retry`, `SET a ${'a'.repeat(56)}:503…`],
+  [`SET a ${'a'.repeat(56)}:503.75`, `SET a ${'a'.repeat(56)}:…`],
   [`DEL${' a'.repeat(30)}`, `DEL${' a'.repeat(24)} (6 more)`],
   ['EVALSHA 0123456789abcdef 5 a b c d e job-7', 'EVALSHA 01234567… 5 a b (3 more keys) job-7'],
 ])('writes command %# briefly', (line, text) => {

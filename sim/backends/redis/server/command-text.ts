@@ -62,8 +62,9 @@ function valueText({ kind, value, items, entries, code, message }: Value, depth:
 
 function wordText(bytes: Buffer, mostBytes: number): string {
   const start = bytes.toString('utf8', 0, mostBytes + 1)
-  // The cut may split a character.
-  const text = bytes.length > mostBytes ? `${startOf(start, start.length - 1)}…` : start
+  // The cut may split a character. One more byte tells a decimal point from a full stop.
+  const next = bytes.toString('latin1', mostBytes + 1, mostBytes + 2)
+  const text = bytes.length > mostBytes ? `${startOf(start + next, start.length - 1)}…` : start
   if (/\ufffd|[^\P{Cc}\s]/u.test(text)) return `(${bytes.length} bytes)`
   return /^\S+$/.test(text) ? text : JSON.stringify(text)
 }
