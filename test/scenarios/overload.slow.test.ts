@@ -114,7 +114,7 @@ describe.each(KEYS)('Overload slows a cluster down, %s', (_title, options) => {
     await using sim = await started(members, options)
     slowDown(sim, { lateMs, datagramMs: 10 })
     await sim.run(10_171)
-    // Delays are random, so under a light load the estimate is sometimes 0.
+    // Delays are random, so the estimate is sometimes 0.
     await sim.runUntil(() => overloadOf(sim, 'm0').cpuWaitMs > 0, { withinMs: 30_000 })
     await expectRemoval(sim, 'm1')
   })
