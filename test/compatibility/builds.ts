@@ -21,6 +21,7 @@ const COMMITS = {
   '0.11': '51500b8f6348cafbf6d6953e6c19415d78e4b156',
   '0.12': '804de028f0948bb7a74d03c25db7854c7b62f5eb',
   '0.13': 'f57ba73e9938455c54ac47ab821fec0ee1de6e85',
+  '0.14': '8018ea21ee1ca57a2182c4c0d23e9f7549d28260',
 } as const
 
 export type Release = keyof typeof COMMITS

@@ -124,4 +124,5 @@ export const DOUBLES = {
   '0.11': SINCE_0_11,
   '0.12': SINCE_0_12,
   '0.13': SINCE_0_12,
+  '0.14': SINCE_0_12,
 } as const

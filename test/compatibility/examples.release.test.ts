@@ -1,7 +1,7 @@
 /**
  * Some programs are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts, next.ts and
  * deploy/service.ts listen on every interface (since 0.3 the last runs simulated), and workers.ts and discover.ts need fixed
- * ports. Those in integrations/, postgres/ and redis/ need other packages, and do not run here.
+ * ports. Those in integrations/, postgres/, redis/ and tickets/ need other packages, and do not run here.
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -137,6 +137,8 @@ const SINCE_0_12 = {
   'tutorial/pool-test.js': /pass 1\n/,
 }
 
+const SINCE_0_13 = { ...SINCE_0_12, 'guide/server-test.mjs': /^$/, 'guide/deadline.mjs': /^$/ }
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -157,7 +159,8 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.10': SINCE_0_10,
   '0.11': SINCE_0_11,
   '0.12': SINCE_0_12,
-  '0.13': { ...SINCE_0_12, 'guide/server-test.mjs': /^$/, 'guide/deadline.mjs': /^$/ },
+  '0.13': SINCE_0_13,
+  '0.14': { ...SINCE_0_13, 'guide/server-test.mjs': /^10 runs/ },
 }
 
 /** The programs of a release, without those that a later release runs unchanged and with the same expectation. */

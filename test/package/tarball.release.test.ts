@@ -12,7 +12,7 @@ const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/a
 const THREAD = 'dist/src/net/thread/entry.js'
 
 /** The size that `npm pack` reports, and what this release adds on purpose: the CommonJS copy. */
-const LAST_TARBALL = { release: '0.13', bytes: 3_672_270, acceptedBytes: 0 }
+const LAST_TARBALL = { release: '0.14', bytes: 3_900_389, acceptedBytes: 0 }
 
 describe('The tarball', () => {
   const project = new Project()

@@ -67,6 +67,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.11': [],
   '0.12': [],
   '0.13': [],
+  '0.14': [],
 }
 
 /** The suites import nothing else of the package. */

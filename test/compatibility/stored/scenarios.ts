@@ -113,6 +113,16 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
       seeds(200).map((seed) => swarmText(release, { ...harsh(release), isProperty: true }, { seed }, { service() {} })),
     replays: ['"unplannedStops"'],
   },
+  failover: {
+    since: '0.14',
+    write: (release) => {
+      const worlds = { generator: 'targeted', isProperty: true, kinds: ['failover', 'silent-failover'] }
+      return seeds(40).map((seed) =>
+        swarmText(release, worlds, { seed }, { service() {}, backends: { store: { entry: import.meta.url } } }),
+      )
+    },
+    replays: ['"failover"', '"silent"'],
+  },
 }
 
 export function scenarioKindsOf(release: Release): [folder: string, kind: Kind][] {
