@@ -128,6 +128,8 @@ export class ProofOfLife {
   readonly #rumoured = new Set<string>()
   /** When each is to be asked again or forgotten. Key and bound: the same. */
   readonly #wakes = new Deadlines<string>()
+  /** When one of them last sent its own claim. */
+  #claimedAt = -Infinity
 
   constructor(parts: ProofOfLifeParts) {
     this.#parts = parts
@@ -136,6 +138,11 @@ export class ProofOfLife {
   /** How many lives have not answered yet. */
   get size(): number {
     return this.#unproven.size
+  }
+
+  /** Until when to expect the ack of the latest instance that sent its own claim. It may list this member already. */
+  get ackExpectedUntil(): number {
+    return this.size === 0 ? -Infinity : this.#claimedAt + this.#parts.replyTimes.requestTimeoutMs
   }
 
   /**
@@ -177,6 +184,7 @@ export class ProofOfLife {
       if (unproven.asked++ === 0) unproven.askedAt = now
       unproven.askAt = later(now, Math.max(unproven.waitMs, this.#parts.replyTimes.introducedMs))
     }
+    if (terms.isItsWord) this.#claimedAt = now
     if (terms.isPaidAlone) unproven.reported = update.claim
     this.#unproven.set(key, unproven)
     if (terms.isItsWord) this.#rumoured.delete(key)

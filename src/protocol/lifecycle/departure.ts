@@ -10,6 +10,7 @@
  *
  * Without any ack, it gives up once no peer would list it any more ({@link lingerMs}).
  */
+import type { ProofOfLife } from '../detection/proof-of-life.ts'
 import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Sequences } from '../detection/sequences.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
@@ -65,6 +66,7 @@ export interface DepartureParts {
   readonly outbox: Outbox
   readonly random: Random
   readonly replyTimes: ReplyTimes
+  readonly proofs: Pick<ProofOfLife, 'size' | 'ackExpectedUntil' | 'duties' | 'earliest'>
 }
 
 export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'random'> {
@@ -89,6 +91,8 @@ export function ackReserveMs(peers: readonly Entry[], timeoutMs: number): number
 export class Departure {
   readonly #parts: DepartureParts
   readonly #deadline: Instant
+  /** See {@link Departure.#awaitsNewcomer}. */
+  readonly #newcomerUntil: number
   /** Until when the member stays open although its leave has spread, if it does. */
   readonly #lingersUntil: () => Instant | undefined
   /** Key: sequence; value: the name that was told. Bound: {@link GOOD_BYES_LIMIT}. */
@@ -109,6 +113,7 @@ export class Departure {
     this.#lingersUntil = () => lingersUntil(this.#patienceMs)
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
+    this.#newcomerUntil = Math.min(parts.proofs.ackExpectedUntil, this.#deadline - flushReserveMs(timeoutMs))
     this.#nextAt = now
     this.#untold = shuffle(parts.random, [...parts.members.peers])
     this.#peersAtFirst = this.#untold.length
@@ -130,6 +135,7 @@ export class Departure {
 
   duties(now: Instant): void {
     if (this.#over) return
+    if (this.#awaitsNewcomer(now)) return this.#parts.proofs.duties(now)
     if (this.#hasSpread()) return now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
     if (now >= this.#deadline) return this.#onTimeout(now)
     if (now < this.#nextAt) return
@@ -148,9 +154,16 @@ export class Departure {
     this.duties(now)
   }
 
-  earliest(): Instant | undefined {
+  earliest(now: Instant): Instant | undefined {
     if (this.#over) return undefined
+    if (this.#awaitsNewcomer(now)) return Math.min(this.#newcomerUntil, this.#parts.proofs.earliest(now) ?? Infinity) as Instant
     return this.#hasSpread() ? this.#lingersUntil() ?? this.#nextAt : (Math.min(this.#nextAt, this.#deadline) as Instant)
+  }
+
+  /** A newcomer lists this member before it is validated here. Without peers, nobody else could tell it of the leave. */
+  #awaitsNewcomer(now: Instant): boolean {
+    const { members, proofs } = this.#parts
+    return now < this.#newcomerUntil && members.peers.length === 0 && proofs.size > 0
   }
 
   /** For a silent peer that is owed messages. A pair's suspicion is short, but a busy peer extends it, so it counts as an unconfirmed one. */

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import {
   AT_ONCE, Departure, GOOD_BYES_LIMIT, LARGEST_GROUP, RETRIES_UNDER_LOSS, SPACING_MS, TOLD_OF_THE_END, WAIT_MS_PER_ACK,
 } from '../../../src/protocol/lifecycle/departure.ts'
+import { ProofOfLife } from '../../../src/protocol/detection/proof-of-life.ts'
 import { asksForPlainAck, leaveDigest } from '../../../src/protocol/gossip/introduction.ts'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { addressText, type Sequence } from '../../../src/protocol/types.ts'
@@ -20,7 +21,7 @@ function leaving(peers: number, { timeoutMs = 1000, isLossy = false } = {}): Rig
   table.outbox.takeEvents()
   // With these intervals the member does not give up on silent peers within a test.
   const settings = profileSettings('wan')
-  return { ...table, departure: new Departure({ ...table, settings, random: seeded(3) }, timeoutMs, at(0)) }
+  return { ...table, departure: new Departure({ ...table, settings, proofs: new ProofOfLife(table), random: seeded(3) }, timeoutMs, at(0)) }
 }
 
 interface Asked {
@@ -79,7 +80,7 @@ describe('D1 A member that leaves', () => {
     })
     expect(groups.map(({ length }) => length)).toEqual([LARGEST_GROUP, LARGEST_GROUP, 10])
     expect(new Set(groups.flat().map(({ name }) => name)).size).toBe(rig.members.peers.length)
-    expect([ask(rig, 3), rig.told(), rig.departure.earliest()]).toEqual([[], ['departed'], undefined])
+    expect([ask(rig, 3), rig.told(), rig.departure.earliest(at(0))]).toEqual([[], ['departed'], undefined])
   })
 
   it('goes on to the next group without acks', () => {
@@ -92,7 +93,7 @@ describe('D1 A member that leaves', () => {
     const [silent, ...others] = ask(rig, 0)
     acknowledge(rig, others, 2)
     const dueMs = 2 + WAIT_MS_PER_ACK
-    expect([ask(rig, dueMs - 1), rig.told(), rig.departure.earliest()]).toEqual([[], [], dueMs])
+    expect([ask(rig, dueMs - 1), rig.told(), rig.departure.earliest(at(0))]).toEqual([[], [], dueMs])
     rig.departure.judge(at(dueMs), at(dueMs))
     const sent = rig.sent()
     expect(sent.map(({ packet: { message } }) => `${message.kind} ${message.target}`)).toEqual([`ping ${silent.name}`, `ping-req ${silent.name}`])
@@ -137,7 +138,7 @@ describe('D1 A member that leaves', () => {
     const first = ask(rig, 0)
     acknowledge(rig, first.slice(0, 2), 1)
     ask(rig, 20)
-    expect([ask(rig, 39), rig.departure.earliest()]).toEqual([[], 40])
+    expect([ask(rig, 39), rig.departure.earliest(at(0))]).toEqual([[], 40])
     const asked = ask(rig, 40)
     expect(asked.map(({ name, how }) => `${how} ${name}`).sort()).toEqual(first.slice(2).map(({ name }) => `ordinary ${name}`).sort())
     expect(rig.told()).toEqual([])
@@ -154,7 +155,7 @@ describe('D1 A member that leaves', () => {
     expect(rig.told()).toEqual([])
     acknowledge(rig, asked.slice(3, 4), 51)
     rig.departure.duties(at(51))
-    expect([rig.told(), rig.departure.earliest()]).toEqual([['departed'], undefined])
+    expect([rig.told(), rig.departure.earliest(at(0))]).toEqual([['departed'], undefined])
   })
 
   it('has nobody to tell where it is alone', () => {
@@ -166,7 +167,7 @@ describe('D1 A member that leaves', () => {
     const rig = leaving(1)
     let sends = 0
     for (let now = 0; now < 1000; now += 20) sends += ask(rig, now).length
-    expect([sends, rig.told(), rig.departure.earliest()]).toEqual([50, [], 1000])
+    expect([sends, rig.told(), rig.departure.earliest(at(0))]).toEqual([50, [], 1000])
     expect([ask(rig, 1000), rig.told(), ask(rig, 2000), rig.told()]).toEqual([[], ['departed unheard'], [], []])
   })
 

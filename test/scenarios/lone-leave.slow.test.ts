@@ -1,0 +1,56 @@
+/** A seed leaves while its first peer lists it, and is not listed by it yet (D1). */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { ordinaryOptions, podNames } from '../ordinary.ts'
+
+const [SEED, NEWCOMER, OTHER] = podNames(3)
+
+/** Returns when the newcomer's `start()` resolves. `losesAck` drops the ack that validates it. */
+async function justJoined({ seed = 1, profile = 'lan', latencyMs = 1.3, members = [SEED], losesAck = false } = {}) {
+  const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED] })
+  const sim = new Simulation({ seed, members, network: { latencyMs }, options })
+  await sim.run(7919)
+  let toLose = losesAck ? 1 : 0
+  sim.on('packet', ({ from, to, kind }) =>
+    from === NEWCOMER && to === SEED && kind === 'ack' && toLose-- > 0 ? 'drop' : 'pass',
+  )
+  sim.add(NEWCOMER)
+  const reasons = []
+  sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
+  await sim.runUntil(() => sim.cluster(NEWCOMER).state === 'running')
+  expect(sim.cluster(SEED).member(NEWCOMER)).toBeUndefined()
+  return Object.assign(sim, { reasons })
+}
+
+describe.each([
+  { profile: 'lan', latencyMs: 1.3 },
+  { profile: 'fast', latencyMs: 0.3 },
+  { profile: 'wan', latencyMs: 83 },
+])('D1 Under $profile, a newcomer whose start() has just resolved', (network) => {
+  it.each([false, true])('knows of the leave of its lone seed when that resolves (ack lost: %s)', async (losesAck) => {
+    await using sim = await justJoined({ ...network, losesAck })
+    expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+    expect(sim.reasons).toEqual(['left'])
+  })
+
+  it('knows of two peers that leave together, although one has not got its ack', async () => {
+    await using sim = await justJoined({ ...network, members: [SEED, OTHER], losesAck: true })
+    await sim.settle(Promise.all([SEED, OTHER].map((name) => sim.cluster(name).leave())))
+    expect(sim.reasons).toEqual(['left', 'left'])
+  })
+})
+
+describe('D1 A lone seed whose newcomer has died before its validation', () => {
+  it.each([
+    { afterMs: 0, timeoutMs: 5000, withinMs: 251 },
+    { afterMs: 0, timeoutMs: 97, withinMs: 97 },
+    { afterMs: 251, timeoutMs: 5000, withinMs: 1 },
+  ])('leaves within $withinMs ms, $afterMs ms later and with $timeoutMs ms', async (times) => {
+    await using sim = await justJoined({ losesAck: true })
+    sim.vanish(NEWCOMER)
+    await sim.run(times.afterMs)
+    const began = sim.now
+    expect(await sim.settle(sim.cluster(SEED).leave({ timeoutMs: times.timeoutMs }))).toEqual({ spread: true })
+    expect(sim.now - began).toBeLessThan(times.withinMs)
+  })
+})
