@@ -578,6 +578,7 @@ export class MemberRules {
     suspicions.end(entry)
     members.setVerdict(entry, 'gone')
     rotation.remove(entry)
+    if (wasMember && suspicion === undefined) suspicions.recount()
     if (wasMember) roster.tell({ type: 'leave', claim: entry.shown as Claim, reason }, now, suspicion)
   }
 }

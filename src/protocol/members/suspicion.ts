@@ -24,7 +24,7 @@
  * A member whose own probe has not failed leaves it to the others to declare: their `failed` ends the suspicion here after the
  * minimum.
  */
-import { refusedMs, suspicionMs, type SuspicionSpan, suspicionSpan } from '../settings/formulas.ts'
+import { CONFIRMATIONS, refusedMs, suspicionMs, type SuspicionSpan, suspicionSpan } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import { type Instant, later, type Update } from '../types.ts'
@@ -71,16 +71,24 @@ export class Suspicions {
     entry.suspicion = { since: now, span, accusers, refusedBy, wasRefused: refused, ownProbeFailed: false, asked: false, askedAnew: false, deadline: now, overdue: false }
     this.#members.setVerdict(entry, 'suspect')
     this.#setDeadline(entry, entry.suspicion, later(now, span.mostMs))
-    // One more suspect may be one fewer who can confirm a suspicion, this one included.
-    if (this.#missing(span) === 0) return
-    for (const other of this.#members.peers) {
-      if (other.suspicion?.asked === false) this.#confirmed(other, other.suspicion)
+    this.recount()
+  }
+
+  /** A peer has become a suspect or has departed, so one fewer can confirm each suspicion (S3). */
+  recount(): void {
+    if (this.#unsuspected >= CONFIRMATIONS) return
+    for (const entry of this.#members.peers) {
+      if (entry.suspicion?.asked === false) this.#confirmed(entry, entry.suspicion)
     }
   }
 
-  /** How many of those who would have to confirm a suspicion are suspects themselves: nobody waits for them. */
+  get #unsuspected(): number {
+    return this.#members.peers.length - this.#deadlines.size
+  }
+
+  /** How many of those who would have to confirm a suspicion are suspects themselves, or have departed: nobody waits for them. */
   #missing({ confirmations }: SuspicionSpan): number {
-    return Math.max(0, confirmations - (this.#members.peers.length - this.#deadlines.size))
+    return Math.max(0, confirmations - this.#unsuspected)
   }
 
   #confirmed(entry: Entry, suspicion: Suspicion): void {

@@ -68,7 +68,7 @@ export interface SuspicionSpan {
 const UNCONFIRMED_FACTOR = 6
 
 /** Three members that say the same independently have found a failure (Lifeguard: K = 3). */
-const CONFIRMATIONS = 3
+export const CONFIRMATIONS = 3
 
 /**
  * Lifeguard, section IV: Min = alpha max(1, log10(n)) intervals, Max = beta Min, K = min(3, n - 2), as the accused and the first
