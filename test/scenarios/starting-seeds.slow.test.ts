@@ -96,3 +96,26 @@ it.each([
   expect(sim.sent('gossip', STARTING) === 0).toBe(isOverloaded)
   await sim.runUntil(() => sim.sent('gossip', STARTING) > 0, { withinMs: 10_000 })
 })
+
+describe('R1 A redeployed seed that loses its first hello', () => {
+  const members = podNames(3)
+  const seeds = members.slice(0, 2)
+  const [redeployed, other] = seeds
+
+  it('starts after one retry, also if a peer finds it first', async () => {
+    for (let seed = 1; seed <= 60; seed++) {
+      const options = (name) => ({ ...ordinaryOptions(name), seeds })
+      await using sim = new Simulation({ seed, members, warm: true, options })
+      await sim.run(11_003)
+      sim.leave(redeployed)
+      await sim.run(503 + 41 * seed)
+      let toLose = 1
+      sim.on('packet', ({ from, to, kind }) =>
+        from === redeployed && to === other && kind === 'hello' && toLose-- > 0 ? 'drop' : 'pass',
+      )
+      sim.restart(redeployed)
+      await sim.run(293)
+      expect(sim.cluster(redeployed).state, `seed ${seed}`).toBe('running')
+    }
+  })
+})

@@ -228,7 +228,8 @@ export class Greetings {
       const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
       const isDue = !this.#parts.introductions.isActive && this.repairs.isDue(message.digest, now)
       const wanted = !this.isSettled || ((greeting.wanted || isUnlistedSeed) && !isMended) || isDue || this.#offersLongerList(greeting)
-      if (wanted && this.#session === undefined) this.#converse(greeting, now)
+      const overtakesRepair = !this.isSettled && greeting.purpose === 'join' && this.#session?.purpose === 'repair'
+      if (wanted && (this.#session === undefined || overtakesRepair)) this.#converse(greeting, now)
       else if (this.isSettled && !this.isBack(now)) this.#forget(greeting.address)
       return true
     }
@@ -344,8 +345,10 @@ export class Greetings {
 
   #begin(address: Address, purpose: Purpose, now: Instant, { wanted, ofSeed, member, attempts = 0 }: Pick<Greeting, 'wanted' | 'ofSeed'> & Partial<Pick<Greeting, 'member' | 'attempts'>>): void {
     const [key, nonce] = [addressText(address), hexDigits(this.#parts.nonces) as Nonce]
+    // This replaces any handshake with that address, and a repair would not end the join (R1).
+    const isJoin = !this.isSettled && (this.seeds.has(address) || this.#greetings.get(key)?.purpose === 'join')
     const greeting: Greeting = {
-      address, purpose, nonce, begunAt: now, state: 'asked', attempts, askAgainAt: now, reply: undefined, member, wanted,
+      address, purpose: isJoin ? 'join' : purpose, nonce, begunAt: now, state: 'asked', attempts, askAgainAt: now, reply: undefined, member, wanted,
       ofSeed: ofSeed || this.seeds.has(address),
     }
     this.#greetings.set(key, greeting)

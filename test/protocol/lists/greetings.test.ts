@@ -515,3 +515,34 @@ describe('W4 Members that are asked after an absence', () => {
     expect(toFormer).toBe(0)
   })
 })
+
+describe('R1 A member that has no list yet', () => {
+  const isListWanted = (want: Want | undefined) => want?.message.kind === 'want'
+
+  it.each([
+    ['a seed', (table: Rig) => table.greetings.greet([B], at(0))],
+    ['a member behind a load balancer', (table: Rig) => table.greetings.askForList(B, at(0))],
+  ])('takes the list of %s although a repair with it comes due', (_, ask) => {
+    const table = rig()
+    ask(table)
+    table.hellos()
+    table.greetings.check(B, at(53))
+    challenge(table, table.hellos()[0], 55)
+    giveList(table, table.wants(55)[0], 57)
+    expect(table.lists).toEqual([{ names: ['x'], from: B, purpose: 'join' }])
+  })
+
+  it('drops a repair with another member when its seed replies', () => {
+    const table = rig()
+    const [toSeed] = greet(table, 0, B)
+    table.greetings.check(C, at(53))
+    challenge(table, table.hellos()[0], 55)
+    expect(isListWanted(table.wants(55)[0])).toBe(false)
+    challenge(table, toSeed, 56)
+    const [want] = table.wants(56)
+    expect(isListWanted(want)).toBe(true)
+    giveList(table, want, 58)
+    expect(table.lists).toEqual([{ names: ['x'], from: B, purpose: 'join' }])
+    expect(table.greetings.open).toBe(0)
+  })
+})
