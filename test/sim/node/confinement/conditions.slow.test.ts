@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import os from 'node:os'
 import { describe, expect, it, vi } from 'vitest'
-import { checkProperty, Simulation } from '../../../../sim/index.ts'
+import { checkProperty, play, Simulation } from '../../../../sim/index.ts'
 import { answersNode } from '../hosts.ts'
 import { collectWarnings } from '../warnings.ts'
 
@@ -24,6 +24,25 @@ const SEARCH = { seed: 1, runs: 1, membersAtMost: 3 }
 const warningOf = (label: string, api: string = ''): unknown =>
   expect.stringMatching(`^The condition ${label} read the real clock with .*${api}.*sim.call`)
 
+describe('Without rollcall/sim/node, a final condition', () => {
+  it.each<[string, () => unknown]>([
+    ['Web Crypto', () => crypto.subtle.digest('SHA-256', Buffer.from('rows'))],
+    ['random IDs', () => crypto.randomUUID()],
+    ['Math.random', () => Math.random()],
+    ['new Date', () => new Date()],
+    ['Date.now', () => Date.now()],
+    ['a real timer', () => new Promise((resolve) => setTimeout(resolve, 1, true))],
+  ])("may call a service's method that uses %s after an await", async (_, use) => {
+    const service = () => ({ summary: () => Promise.resolve().then(use) })
+    const summarizes = async (sim) => {
+      await sim.service('m0').summary()
+      await sim.run(13)
+    }
+    const { outcome } = await play({ seed: 1, members: 2, steps: [] }, { service, finally: { summarizes } })
+    expect(outcome).toMatchObject({ ok: true })
+  })
+})
+
 describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simulatesNode) => {
   if (simulatesNode) answersNode()
 
@@ -36,7 +55,7 @@ describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simula
     expect(warnings).toEqual([warningOf('"held"', api), warningOf('of runUntil', api)])
   })
 
-  it('warns in a search, also after an await', async () => {
+  it('warns in a search, and in a final condition if the clocks are simulated', async () => {
     const test = () => Date.now() > 0
     await checkProperty({
       ...SEARCH,
@@ -45,7 +64,8 @@ describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simula
       sometimes: { b: test },
       finally: { c: (sim) => sim.run(1300).then(test) },
     })
-    expect(warnings).toEqual(['"a"', '"b"', '"c"'].map((label) => warningOf(label)))
+    const labels = simulatesNode ? ['"a"', '"b"', '"c"'] : ['"a"', '"b"']
+    expect(warnings).toEqual(labels.map((label) => warningOf(label)))
   })
 
   it("is silent about assertions, a host's clock and the test's handlers", async () => {
