@@ -74,7 +74,7 @@ function noteOf(investigation: Investigation, signal: AbortSignal | undefined): 
   const { smallest, original, difference } = investigation
   if (smallest.traceHash === '') return 'Not replayed, as it killed its worker.'
   if (smallest.isMistake === true) return MISTAKE_NOTE
-  if (difference !== undefined) return `NOT DETERMINISTIC: ${difference}`
+  if (difference !== undefined) return `NOT DETERMINISTIC: ${difference}${original === undefined ? '' : `\n${shrinkSummary(investigation)}`}`
   return original === undefined && signal?.aborted === true ? 'Not shrunk, as the swarm was interrupted.' : [shrinkSummary(investigation), ...simultaneousLines(investigation)].join(' ')
 }
 

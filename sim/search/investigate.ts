@@ -29,7 +29,7 @@ export interface Investigation<Result extends Replayed = Replayed> {
   readonly wasInterrupted?: boolean | undefined
   /** Whether the failure goes away if programs that start in the same millisecond start 1 ms apart. */
   readonly needsSimultaneousStart?: boolean | undefined
-  /** How a second run of the smallest scenario differed, if it did. */
+  /** How a second run of the smallest scenario differed, or else one of the original. Undefined if both repeat. */
   readonly difference?: string | undefined
   /** Whether the user's code fails to load even without faults. That is a mistake in the setup, and no counterexample. */
   readonly neverLoads?: boolean | undefined
@@ -45,15 +45,18 @@ export async function investigate<Result extends Replayed>(
   replayer: Replayer<Result>,
   limits: ShrinkLimits,
 ): Promise<Investigation<Result>> {
-  const repeated = await repeat(found, replayer, limits)
-  if (typeof repeated === 'string') return { ...unshrunk(found), difference: repeated }
-  if (limits.signal?.aborted === true) return { ...unshrunk(found), wasInterrupted: true }
+  const repeated = await secondRun(found, replayer, limits)
+  const difference = await differenceBetween(found, repeated, replayer)
+  // Its trace may differ, as when the test's WebSocket client keeps a pool of random masks between runs.
+  if (repeated === undefined || !isSameFailure(repeated, found)) return { ...unshrunk(found), difference }
+  if (limits.signal?.aborted === true) return { ...unshrunk(found), difference, wasInterrupted: true }
   const unloadable = await loadFailureWithoutFaults(repeated, replayer)
   if (unloadable !== undefined) return { ...unshrunk(unloadable), neverLoads: true }
   const shrunk = (await shrinkQuickly(repeated, replayer, limits)) ?? (await shrinkRun(repeated, replayer, limits))
   const original = shrunk.smallest === repeated ? undefined : found.scenario
-  const again = original && (await repeat(shrunk.smallest, replayer, limits))
-  if (typeof again === 'string') return { ...shrunk, original, difference: again }
+  const again = original === undefined ? shrunk.smallest : await secondRun(shrunk.smallest, replayer, limits)
+  const lastDifference = (await differenceBetween(shrunk.smallest, again, replayer)) ?? difference
+  if (lastDifference !== undefined) return { ...shrunk, original, difference: lastDifference }
   const needsSimultaneousStart = limits.runsPrograms === true && (await needsTiedStarts(shrunk.smallest, replayer))
   return { ...shrunk, original, needsSimultaneousStart }
 }
@@ -77,19 +80,26 @@ async function loadFailureWithoutFaults<Result extends Replayed>(
   return result?.failedToLoad === true && !result.outcome.ok ? { ...result, outcome: result.outcome } : undefined
 }
 
-/** The second run if it is the same as the first, or else how they differ. */
-async function repeat<Result extends Replayed>(
+/** The first run stands in for one that the signal has cut short. */
+async function secondRun<Result extends Replayed>(
   first: Failed<Result>,
   replayer: Replayer<Result>,
   { signal }: ShrinkLimits,
-): Promise<Failed<Result> | string> {
-  const second = await replayer.play(first.scenario)
-  if (second === undefined && signal?.aborted === true) return first
-  if (second !== undefined && isSameFailure(second, first) && second.traceHash === first.traceHash) return second
-  return `${secondRun(second, first)} ${await replayer.compare(first.scenario)}`
+): Promise<Result | undefined> {
+  return (await replayer.play(first.scenario)) ?? (signal?.aborted === true ? first : undefined)
 }
 
-function secondRun(second: Replayed | undefined, first: Failed): string {
+/** Undefined if the second run is the same as the first. */
+async function differenceBetween(
+  first: Failed,
+  second: Replayed | undefined,
+  replayer: Replayer,
+): Promise<string | undefined> {
+  if (second !== undefined && isSameFailure(second, first) && second.traceHash === first.traceHash) return undefined
+  return `${secondOutcome(second, first)} ${await replayer.compare(first.scenario)}`
+}
+
+function secondOutcome(second: Replayed | undefined, first: Failed): string {
   if (second === undefined) return 'a second run could not be completed.'
   const { outcome } = second
   if (outcome.ok) return 'a second run passed.'
