@@ -1,6 +1,6 @@
 /** Whether two saved results come from the same command line, which releases may store differently. */
 import { isDeepStrictEqual } from 'node:util'
-import { HARSH_FAULTS, HARSH_SHAPE_FAULTS, includesSet, type SearchFault } from '../scenario/constraints.ts'
+import { HARSH_FAULTS, HARSH_SHAPE_FAULTS, listsSet, type SearchFault } from '../scenario/constraints.ts'
 import type { SavedResult } from './saved-results.ts'
 
 type Flags = NonNullable<SavedResult['flags']>
@@ -40,5 +40,5 @@ function comparable({ worlds, ...flags }: Flags, { worlds: other }: Flags, isSam
 }
 
 function withoutGained(kinds: readonly SearchFault[]): readonly SearchFault[] {
-  return includesSet(kinds, HARSH_SHAPE_FAULTS) ? kinds.filter((kind) => !GAINED.includes(kind)) : kinds
+  return listsSet(kinds, HARSH_SHAPE_FAULTS) ? kinds.filter((kind) => !GAINED.includes(kind)) : kinds
 }
