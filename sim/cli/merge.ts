@@ -78,7 +78,7 @@ export const merge: Command = command(
         '',
         ...findingLines({ ...finding, file: null, drawn: null, html: null }, console.program, width, flags?.worlds),
       ])
-      print(console.output, [...swarmLines(tally, course, width), ...failures])
+      print(console.output, [...swarmLines(tally, course, width, flags?.worlds.kinds), ...failures])
     }
     return tally.status
   },

@@ -1,12 +1,17 @@
 /** The result of a swarm, as text and as JSON. */
 import { columns, counted, duration, grouped, jsonText, wrapped } from '../../src/cli/text.ts'
+import { COMMON_FAULTS } from '../kernel/faults.ts'
 import { extentLines, NOTHING_EXERCISED, untriedLines, warningLines } from '../play/exercised.ts'
+import type { SearchFault } from '../scenario/constraints.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { type KindTally, LEAST_WORLDS, type Tally } from './campaign.ts'
 import { againOf } from './deprecated/json-output.ts'
 import type { Finding } from './failure.ts'
 import type { SavedResult } from './saved-results.ts'
 import type { SavedShard } from './shard.ts'
+
+/** The faults of a swarm that names none. */
+const DEFAULT_KINDS: readonly SearchFault[] = [...COMMON_FAULTS, 'partition', 'leave', 'add']
 
 /** How a swarm went, besides what it found. */
 export interface Course {
@@ -27,11 +32,12 @@ export function resultJson(head: ResultHead, tally: Tally, findings: readonly Fi
   return jsonText(Object.assign({}, head, tally, { convergence, chance, unproven, failures }))
 }
 
-/** What a swarm found, for people. */
+/** What a swarm found, for people. `requested` are its kinds of faults. */
 export function swarmLines(
   tally: Tally,
   { tookMs, workers, interrupted, shard }: Course,
   width: number,
+  requested: readonly SearchFault[] = DEFAULT_KINDS,
 ): readonly string[] {
   const { worlds, twice, virtualMs, kinds, failures, convergence, chance } = tally
   // What a user's worlds leave out on purpose would fill the screen.
@@ -55,7 +61,7 @@ export function swarmLines(
   if (failures.length > 0) return lines
   if (shard !== undefined && !interrupted && tally.status !== 'safety') {
     const result =
-      tally.subject === 'service' && (warningsOf(tally).length > 0 || tally.status === 'unproven')
+      tally.subject === 'service' && (warningsOf(tally, requested).length > 0 || tally.status === 'unproven')
         ? 'has no failure, but may have tested too little'
         : 'passed'
     return [
@@ -69,7 +75,9 @@ export function swarmLines(
     ]
   }
   if (tally.subject === 'service')
-    return interrupted ? lines : [...lines, '', ...serviceVerdict(tally).flatMap((line) => wrapped(line, width, 2))]
+    return interrupted
+      ? lines
+      : [...lines, '', ...serviceVerdict(tally, requested).flatMap((line) => wrapped(line, width, 2))]
   const judged = [
     convergence === undefined
       ? 'No scenario converged.'
@@ -92,13 +100,16 @@ function waiverLines({ waivers, subject }: Tally, width: number): readonly strin
   ]
 }
 
-function warningsOf({ exercised = NOTHING_EXERCISED, warnings = [] }: Tally): readonly string[] {
-  return [...warningLines(exercised), ...warnings]
+function warningsOf(
+  { exercised = NOTHING_EXERCISED, warnings = [] }: Tally,
+  requested: readonly SearchFault[],
+): readonly string[] {
+  return [...warningLines(exercised, requested), ...warnings]
 }
 
-function serviceVerdict(tally: Tally): readonly string[] {
+function serviceVerdict(tally: Tally, requested: readonly SearchFault[]): readonly string[] {
   const { kinds, unproven, exercised } = tally
-  const warnings = warningsOf(tally)
+  const warnings = warningsOf(tally, requested)
   const result =
     warnings.length === 0
       ? 'Passed.'
@@ -115,10 +126,10 @@ function serviceVerdict(tally: Tally): readonly string[] {
       ? []
       : [
           ...extentLines(exercised),
-          ...untriedLines(
-            exercised,
-            kinds.filter(({ worlds }) => worlds === 0).map(({ kind }) => kind),
-          ),
+          ...untriedLines(exercised, [
+            ...requested,
+            ...kinds.filter(({ worlds }) => worlds === 0).map(({ kind }) => kind),
+          ]),
         ]),
     ...warnings.map((text) => `Warning: ${text}`),
     ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : [result]),

@@ -78,7 +78,7 @@ async function search<S, M>(check: PropertyCheck<S, M>, examiners: readonly Exam
     throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(reasons, coverage), coverage)
   // Most tests never look at the result.
   warn([
-    ...warningLines(coverage.exercised),
+    ...warningLines(coverage.exercised, property.faults),
     ...(misuse === undefined ? [] : [misusedCallsMessage(misuse)]),
     ...(coverage.isOutOfTime && time.isRerunning ? [unconfirmedMessage(trials.peek().turn.seed)] : []),
     ...(workers?.failedSeed === undefined ? [] : [unreachedMessage(workers.failedSeed)]),

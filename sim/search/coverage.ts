@@ -112,7 +112,7 @@ export class Coverage<S, M> implements PropertyCoverage {
       ...(this.#isOutOfTime ? ['The time limit ended the search.'] : []),
       ...extentLines(this.#exercised),
       ...untriedLines(this.#exercised, this.#countedFaults),
-      ...warningLines(this.#exercised),
+      ...warningLines(this.#exercised, this.#countedFaults),
     ].join('\n')
   }
 

@@ -24,7 +24,7 @@ describe('A swarm of a service', () => {
     await runCampaign({ seeds: [8, 9], stopAfter: 1 }, [playerOf({ kinds: KINDS, constraints: CONSTRAINTS }, tea as PlayOptions<unknown>)], tally)
     expect(tally.failures).toEqual([])
     expect(tally.kinds).toMatchObject([{ kind: 'crash', changed: 1 }, { kind: 'clock-jump', replayed: 2, changed: 0 }])
-    const lines = swarmLines(tally, { tookMs: 1, workers: 1, interrupted: false }, 80)
+    const lines = swarmLines(tally, { tookMs: 1, workers: 1, interrupted: false }, 80, KINDS)
     expect(lines.join(' ')).toMatch(/Made a difference: crash\. Made no difference: clock-jump\. Longest outage: [\d.]+ m?s\. Not tried: partition, .*'thorough'.* Passed\.$/)
   })
 
