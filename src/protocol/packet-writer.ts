@@ -40,12 +40,16 @@ export class PacketWriter {
     this.#parts.outbox.send(to, { sender: this.#parts.memberRules.self, message, updates: NO_UPDATES })
   }
 
-  /** For a request that an unverified sender may have caused, with as much of `entries` as fits. It is never copied (A1). */
-  limited(to: Address, message: Message, entries: readonly Entry[] = []): void {
+  /**
+   * For a request that an unverified sender may have caused, with as much of `entries` as fits. It is never copied (A1).
+   * Returns how many have fitted.
+   */
+  limited(to: Address, message: Message, entries: readonly Entry[] = []): number {
     const { codec, outbox, memberRules: { self: sender } } = this.#parts
     let room = entries.length === 0 ? 0 : codec.roomFor(sender, message)
     const updates = entries.map((entry) => codec.encodeUpdate(entry)).filter(({ length }) => (room -= length) >= 0)
     outbox.send(to, { sender, message, updates, isLimited: true })
+    return updates.length
   }
 
   /** Sends a message alone as a new flow, which a firewall treats like a new connection of the service. */

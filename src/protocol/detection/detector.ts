@@ -14,6 +14,7 @@
  * Codes such as P1 name the rules in src/docs/internals.
  */
 import type { Gossip } from '../gossip/gossip.ts'
+import type { Recipient } from '../gossip/introduction-run.ts'
 import { onRetried } from '../members/reachability.ts'
 import type { Entry } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
@@ -205,9 +206,14 @@ export class Detector {
     this.#ring.askedBy(name, now)
   }
 
-  /** That member has acked an introduction, so earlier probes that fail are no reason to suspect it. */
-  onIntroductionAck(name: string): void {
-    this.#prober.overtake(name)
+  /**
+   * That member has acked an introduction, so earlier probes that fail are no reason to suspect it. If the ping had no room
+   * for the accusation against it, a probe delivers that now (S4).
+   */
+  onIntroductionAck({ claim, isOwedAccusation }: Recipient, now: Instant): void {
+    this.#prober.overtake(claim.name)
+    const entry = isOwedAccusation ? this.#parts.members.member(claim) : undefined
+    if (entry?.verdict === 'suspect') this.#probe('suspicion', entry, now)
   }
 
   /** A member whose stream data arrives is running, so a missing ack is probably packet loss, and worth another ping (P10). */

@@ -121,7 +121,7 @@ export class Relays implements Task {
     const { members, writer, settings, budget, replyTimes } = this.#parts
     const { name: target, instance: targetInstance, address } = entry.shown as Claim
     const ping: Message = { kind: 'ping', sequence, target, targetInstance, digest: members.digest(now) }
-    if (!isVerified) return writer.limited(address, ping)
+    if (!isVerified) return void writer.limited(address, ping)
     writer.withGossip(address, ping, now, entry)
     // The witnesses of a suspect try its port themselves.
     if (entry.verdict === 'suspect' && replyTimes.suspectMayBeBehind) return

@@ -54,6 +54,8 @@ export interface Recipient extends Peer {
   firstSentAt: Instant
   /** What its pings have taken from the credit. */
   paidBytes: number
+  /** Its latest ping had no room for the accusation against it. Two claims with large metadata do not fit one datagram. */
+  isOwedAccusation?: boolean
 }
 
 /** How a run has ended. */
@@ -260,7 +262,8 @@ export class IntroductionRun {
     this.#credit -= price
     this.#activeAt = now
     budget.charge('validation', now)
-    writer.limited(claim.address, plainPing(claim, sequence), entriesFor(claim, members))
+    const entries = entriesFor(claim, members)
+    recipient.isOwedAccusation = writer.limited(claim.address, plainPing(claim, sequence), entries) < entries.length
     if (recipient.attempts !== HELPED_ATTEMPT || this.#helper === undefined || members.member(claim) === undefined)
       return
     writer.bare(this.#helper, pingRequest(claim, sequence))

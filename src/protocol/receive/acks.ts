@@ -88,7 +88,7 @@ export class AckRouter {
     const isDirect = ack.relayed === undefined
     if (isDirect) {
       this.#validateRecipient(recipient, ack, received, now)
-      detector.onIntroductionAck(sender.name)
+      detector.onIntroductionAck(recipient, now)
       responder.ackCounterPing(ack, from, now)
       // A counter-ping shows that the peer reaches this member's address, as a ping would (V5).
       if (ack.counterPing !== undefined) reach.asked(now)

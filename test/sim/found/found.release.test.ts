@@ -17,6 +17,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'a-stuck-stream-to-a-restarted-peer': 'the warning is repeated for the new instance, although the minute has not passed',
   'a-suspend-that-both-clocks-miss': 'a skipped message gets its publisher’s gap, although it seems older than the subscription',
   'a-restart-in-the-moment-of-a-pause': 'the standstill of a process is not that of its successor, which begins in the same millisecond',
+  'claims-that-share-no-datagram': 'a member that is back from an outage tells its suspects, although their large claims do not fit beside its own',
   'last-words-in-the-moment-of-a-restart': 'what a process said last is not answered to its successor, which begins in the same millisecond',
   'an-uplink-that-suddenly-slows': 'a publisher does not suspect subscribers whose pings are queued behind its own data',
   'two-lives-of-one-millisecond': 'a process that started in the same millisecond as its predecessor, by a clock set back meanwhile, is another one',
