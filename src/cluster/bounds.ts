@@ -37,7 +37,7 @@ export interface Bounds {
   readonly detectionMeanMs: number
   /** The same, exceeded in one of a thousand cases. */
   readonly detectionUsuallyMs: number
-  /** The same, at most. */
+  /** The same, at most. It is higher among four members than among five, also if the fifth leaves after the failure. */
   readonly detectionMostMs: number
   /**
    * A member survives a stall or an outage of up to this length. A dead host looks the same until then, so it is never detected sooner.

@@ -12,15 +12,17 @@ async function cluster(size, seed) {
   return sim
 }
 
-describe.each([3, 4])('S3 Among %i members', (size) => {
+describe.each([3, 4, 5])('S3 Among %i members', (size) => {
   const [silent, leaving, ...staying] = podNames(size)
+  // Four members have no ring (P8), so their bound is higher than that of five.
+  const withinMs = Math.max(...[size, size - 1].map((members) => bounds({ members }).detectionMostMs))
 
   it.each(['leave', 'exit'])('a silent host is removed within detectionMostMs despite a %s', async (departure) => {
     for (const { seed, afterMs } of RUNS) {
       await using sim = await cluster(size, seed)
       sim.vanish(silent)
       sim.at(sim.now + afterMs, () => sim[departure](leaving))
-      await sim.run(bounds({ members: size }).detectionMostMs)
+      await sim.run(withinMs)
       expect(staying.filter((name) => sim.cluster(name).member(silent) !== undefined)).toEqual([])
     }
   })
