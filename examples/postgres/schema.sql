@@ -6,4 +6,6 @@ INSERT INTO fence VALUES (0, 0);
 ALTER SYSTEM SET tcp_keepalives_idle = '10s';
 ALTER SYSTEM SET tcp_keepalives_interval = '5s';
 ALTER SYSTEM SET tcp_keepalives_count = 3;
+
+-- Frees the rows of a host that is lost, cut off or paused within a transaction.
 ALTER SYSTEM SET idle_in_transaction_session_timeout = '4s';

@@ -53,6 +53,10 @@ it('the backend passes its checks under faults', async () => {
   expect(await checks('faults')).toContain('# fail 0')
 })
 
+it('the backend warns of what it hides, and only then', async () => {
+  expect(await checks('warnings')).toContain('# fail 0')
+})
+
 it("sql and migrate pass their checks, with a real server's dump", async () => {
   const schema = `CREATE ROLE shop; CREATE ROLE reader; CREATE TABLE notes (id serial PRIMARY KEY, body text);
     INSERT INTO notes (body) VALUES ('it''s;\n\\restrict'); ALTER TABLE notes OWNER TO shop; GRANT SELECT ON notes TO reader`
@@ -91,9 +95,17 @@ it('clients see what they see of a real server, except for the stated limits, wh
     ['lastValue', ['1'], ['2']],
     ['writerWaitsForLock', [], ['0A000']],
   ])
-  expect(simulated.warnings.same).toEqual([])
+  expect(simulated.warnings.same).toEqual(containing('before its commit'))
   expect(simulated.warnings.limits).toEqual(
-    containing('temporary', 'COPY', 'pg_sleep', 'second database', 'lastval', 'Take the lock first'),
+    containing(
+      'temporary',
+      'idle_in_transaction_session_timeout',
+      'COPY',
+      'pg_sleep',
+      'second database',
+      'lastval',
+      'Take the lock first',
+    ),
   )
   expect(simulated.simulatedOnly).toEqual({ tls: [[{ one: 1 }], [{ one: 1 }]] })
 })

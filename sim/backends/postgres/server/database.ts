@@ -10,6 +10,7 @@ import { int32, type Login, type Message, messageOf, SERVER, stringAt } from './
 
 /** A connection, as others see it. */
 export interface Client {
+  readonly isLoggedIn: boolean
   close(error: SqlProblem): void
   notify(channel: string, notification: Message): void
 }
@@ -44,6 +45,8 @@ export class Database {
     this.logins++
     this.#firstName ??= database
     if (database !== this.#firstName) warnOf('secondDatabase')
+    const connections = [...this.clients.values()].filter(({ isLoggedIn }) => isLoggedIn).length
+    if (connections > Number(this.engine.native.setting('max_connections'))) warnOf('maxConnections')
   }
 
   /** Makes the commits of the client that has the turn durable, and only then sends their notifications. */

@@ -10,7 +10,6 @@ import { type Message, STATUS, statusIn } from './wire.ts'
 
 /** A reader with a transaction lock keeps its turn this long, since a writer that met the lock might not be repeatable. */
 const GRACE_MS = 1000
-const LONG_TURN_MS = 30_000
 
 /** The connection. */
 export interface ExecutorOwner {
@@ -32,7 +31,7 @@ export class Executor {
   #turn: 'busy' | 'idle' | 'overdue' | undefined
   #grace: 'unused' | 'running' | 'over' = 'unused'
   /** They end with the turn. */
-  #timers: { patience?: NodeJS.Timeout; grace?: NodeJS.Timeout; longTurn?: NodeJS.Timeout } = {}
+  #timers: { patience?: NodeJS.Timeout; grace?: NodeJS.Timeout } = {}
 
   constructor(session: Session, owner: ExecutorOwner) {
     this.#session = session
@@ -121,7 +120,7 @@ export class Executor {
   }
 
   #makeWay(): void {
-    const { turns, patienceMs } = this.#database
+    const { engine, turns, patienceMs } = this.#database
     if (this.#turn === undefined || this.#turn === 'busy' || !turns.isContended || this.#owner.isClosed) return
     if (this.#transaction?.canMakeWay === true) {
       if (this.#grace !== 'running') this.#rollBack()
@@ -130,8 +129,9 @@ export class Executor {
         `rolled back a transaction of ${this.#owner.host} that was idle for ${patienceMs} ms while others waited ` +
         '(writers take turns: raise patienceMs for a slow one, and do not await another connection in it)'
       noteDeviation(what)
+      if (engine.native.setting('idle_in_transaction_session_timeout') === '0') warnOf('idleTransaction')
       this.#owner.close({ ...TIMEOUTS.idle_in_transaction_session_timeout, message: `The Postgres backend ${what}` })
-    } else this.#timers.longTurn ??= setTimeout(() => warnOf('longTurn'), LONG_TURN_MS)
+    }
   }
 
   #refuse(refusal: Refusal): never {

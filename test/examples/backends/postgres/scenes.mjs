@@ -29,6 +29,14 @@ async function connectRaw() {
 }
 
 export const same = {
+  async 'a client that ends while it connects gets no error'() {
+    const errors = []
+    const client = new pg.Client({ connectionString: url }).on('error', ({ message }) => errors.push(message))
+    client.connect().catch(({ message }) => errors.push(message))
+    await client.end()
+    await sleep(100)
+    return errors
+  },
   async 'queries that wait behind a transaction get their own rows'() {
     const client = await connect()
     await client.query('BEGIN; SELECT pg_current_xact_id()')

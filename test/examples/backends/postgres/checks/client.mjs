@@ -4,10 +4,14 @@ import pg from 'pg'
 let client
 export const notifications = []
 
+export async function open(options) {
+  const opened = new pg.Client({ host: 'db', user: 'postgres', ...options })
+  await opened.on('error', (error) => console.warn(error.message)).connect()
+  return opened
+}
+
 export async function connect(options) {
-  client = new pg.Client({ host: 'db', user: 'postgres', ...options })
-  client.on('error', (error) => console.warn(error.message))
-  await client.on('notification', ({ payload }) => notifications.push(payload)).connect()
+  client = (await open(options)).on('notification', ({ payload }) => notifications.push(payload))
 }
 
 // Resolves to all values of the last statement.

@@ -94,11 +94,11 @@ await test('a writer that loses power stalls nobody, and a failure names its rol
   assert.match(await failureOf(sim), /db rolled back a transaction of m0 .*patienceMs.*real server/)
 })
 
-await test('patienceMs lets a slow writer commit, and a very slow one gives a warning', async (t) => {
+await test('patienceMs lets a slow writer commit', async (t) => {
   const { query, queryAfter } = await start(t, await postgres({ sql, patienceMs: 41_000 }))
   await query('m0', 'BEGIN; INSERT INTO orders VALUES (1)')
   await queryAfter(40_700, 'm0', 'COMMIT')
-  assert.match(await warningsOf(async () => assert.deepEqual(await query('m1', IDS), [1])), /waiting for 30 s/)
+  assert.deepEqual(await query('m1', IDS), [1])
 })
 
 await test("the server's keep-alives and a failover free a lock", async (t) => {

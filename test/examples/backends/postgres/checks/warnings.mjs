@@ -1,0 +1,61 @@
+// Each warning comes once in a process, so the quiet cases come first.
+import { start, warningsOf } from './rig.mjs'
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { postgres } from 'rollcall/sim/backends'
+
+const sql = 'CREATE TABLE counter AS SELECT 0 AS n; ALTER SYSTEM SET max_connections = 32'
+const db = await postgres({ sql })
+const INCREMENT = 'UPDATE counter SET n = n + 1 RETURNING n'
+
+await test('a long queue of short transactions gives no warning, nor does a long one that stalls nobody', async (t) => {
+  const { sim, query } = await start(t, db)
+  const warnings = await warningsOf(async () => {
+    await sim.call('m0', async ({ open }) => {
+      const clients = await Promise.all(Array.from({ length: 30 }, () => open()))
+      await Promise.all(
+        clients.map(async (client) => {
+          for (const text of ['BEGIN', INCREMENT, INCREMENT, 'COMMIT']) await client.query(text)
+        }),
+      )
+    })
+    await query('m0', `BEGIN; ${INCREMENT}`)
+    await sim.run(7300)
+    await query('m0', 'COMMIT')
+    await query('m0', 'BEGIN; TABLE counter')
+    assert.deepEqual(await query('m1', INCREMENT), [62])
+    await sim.run(7300)
+  })
+  assert.equal(warnings, '')
+})
+
+await test('a query that waits for a commit warns of what that hides', async (t) => {
+  const { query, queryAfter } = await start(t, db)
+  await query('m0', `BEGIN; ${INCREMENT}`)
+  await queryAfter(57, 'm0', 'COMMIT')
+  const warnings = await warningsOf(async () => assert.deepEqual(await query('m1', 'TABLE counter'), [1]))
+  assert.match(warnings, /^.*before its commit.*NOWAIT, SKIP LOCKED or a try-lock.*$/)
+})
+
+await test("the rollback of a lost host's transaction warns, unless its own connection has the timeout", async (t) => {
+  const warningsIfSetBy = async (host) => {
+    const { sim, connect, query } = await start(t, db)
+    await connect(host, { idle_in_transaction_session_timeout: 61_000 })
+    await query('m0', `BEGIN; ${INCREMENT}`)
+    sim.vanish('m0')
+    return warningsOf(async () => assert.deepEqual(await query('m1', INCREMENT), [1]))
+  }
+  assert.equal(await warningsIfSetBy('m0'), '')
+  assert.match(await warningsIfSetBy('m1'), /two hours.*Set idle_in_transaction_session_timeout/)
+})
+
+await test('the first connection beyond max_connections warns, and works', async (t) => {
+  const { sim, connect, query } = await start(t, db)
+  const quiet = await warningsOf(async () => {
+    for (let count = 0; count < 40; count++) await sim.call('m0', async ({ open }) => (await open()).end())
+    for (let count = 2; count < 32; count++) await connect('m0')
+  })
+  assert.equal(quiet, '')
+  assert.match(await warningsOf(() => connect('m1')), /more connections than max_connections/)
+  assert.deepEqual(await query('m1', INCREMENT), [1])
+})
