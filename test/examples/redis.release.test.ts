@@ -1,7 +1,11 @@
 /** `redis()` and its example, with the built rollcall, and beside a real server. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { COMMAND_LIMIT_MS } from '../package/installation.ts'
 import { read } from '../repository.ts'
+import { FIXED_SCRIPTS, numberScript } from './backends/lua-scripts.ts'
 import { useRecipe } from './backends/recipe.ts'
 import { withServer } from './backends/servers.ts'
 
@@ -12,7 +16,7 @@ const project = useRecipe('redis', [...PACKAGES, ...CLIENTS])
 const json = async (...args: string[]) => JSON.parse(await project.node(...args))
 
 it('the page installs the tested versions', () => {
-  expect(read('sim/docs/backends.md')).toContain(PACKAGES.join(' '))
+  for (const pinned of PACKAGES) expect(read('sim/docs/backends.md')).toContain(pinned)
 })
 
 it('clients see what they see of a real server, except for the stated limits', async () => {
@@ -20,13 +24,13 @@ it('clients see what they see of a real server, except for the stated limits', a
   const simulated = await json('simulated.mjs', 'redis', '6379')
   expect(simulated.same).toEqual(real.same)
   expect(real.limits).toEqual({
-    longNumberInLua: 1_234_567_890_123_456,
+    timeInStruct: 1_767_225_600_000,
     floatSum: '0.3',
     eventsOfSetWithExpiry: ['set', 'expire'],
     missingCommands: [true, true, true, true, true],
   })
   expect(simulated.limits).toEqual({
-    longNumberInLua: 1_234_567_890_123_500,
+    timeInStruct: 0xffff_ffff,
     floatSum: '0.30000000000000004',
     eventsOfSetWithExpiry: ['set'],
     missingCommands: [false, false, false, false, true],
@@ -36,9 +40,25 @@ it('clients see what they see of a real server, except for the stated limits', a
     'DUMP',
     'CLIENT UNPAUSE',
     'CONFIG SET maxmemory',
+    'struct with a 64-bit integer',
   ])
   expect(simulated.warnings.same).toEqual([])
-  expect(simulated.simulatedOnly).toEqual({ tls: 'PONG', expiresInVirtualTime: ['open', null] })
+  expect(simulated.simulatedOnly).toEqual({
+    tls: 'PONG',
+    expiresInVirtualTime: ['open', null],
+    shortNumberInLua: '0.1',
+  })
+})
+
+it("Lua's numbers, and the hash and line of an error, are those of a real server", async () => {
+  const scripts = [...FIXED_SCRIPTS, ...fc.sample(numberScript, 5000)]
+  writeFileSync(join(project.folder, 'scripts.json'), JSON.stringify(scripts))
+  const { real, simulated } = JSON.parse(
+    await withServer('redis', (address) => project.node('lua.mjs', address, 'scripts.json')),
+  )
+  expect(real.slice(FIXED_SCRIPTS.length).join()).not.toContain('Error')
+  for (const [index, script] of scripts.entries())
+    expect({ script, reply: simulated[index] }).toEqual({ script, reply: real[index] })
 })
 
 it('data survives faults, and a failure shows the commands', async () => {

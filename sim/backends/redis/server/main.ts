@@ -2,10 +2,12 @@
 import { createServer } from 'node:net'
 import { serve } from './connection.ts'
 import { core } from './core.ts'
+import { correctLua } from './lua/index.ts'
 import { handleMissingCommands } from './missing-commands.ts'
 import { omitValuesFromEvents } from './mutation-events.ts'
 import { persist } from './persistence.ts'
 import { countPublications } from './publications.ts'
+import { recordRedeliveries } from './redelivery.ts'
 import { useStableCursors } from './scan.ts'
 import { TurnQueue } from './turn-queue.ts'
 
@@ -17,7 +19,11 @@ const EXPIRY_INTERVAL_MS = 100
 
 const server = new core.RedisServerState({ databaseCount: DATABASES, activeExpiryIntervalMs: false })
 if (process.env['PERSISTS'] === 'true') persist(server)
-for (const database of server.databases) omitValuesFromEvents(database)
+for (const database of server.databases) {
+  omitValuesFromEvents(database)
+  recordRedeliveries(database)
+}
+correctLua()
 
 // The package's own timer awaits a turn for each database. No command is half done when a timer fires, so this needs none.
 setInterval(() => {

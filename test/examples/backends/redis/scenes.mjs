@@ -75,6 +75,35 @@ async function scanAndDelete({ scan, add, remove, stride = 1 }) {
 }
 
 export const same = {
+  async jobsDelayedToOneMoment() {
+    const [queue, timestamp, done] = [new Queue('steps', { connection }), Date.now(), []]
+    for (let step = 1; step <= 12; step++) await queue.add('step', { step }, { timestamp, delay: 2000 })
+    const worker = work('steps', async ({ data }) => void done.push(data.step))
+    await until(() => done.length === 12)
+    await worker.close()
+    return done
+  },
+  async redeliveries() {
+    await redis.xgroup('CREATE', 'mails', 'senders', 0, 'MKSTREAM')
+    for (const id of ['1-1', '1-2', '1-3', '1-4']) await redis.xadd('mails', id, 'to', 'ada')
+    const read = (consumer, from, count) =>
+      redis.xreadgroup('GROUP', 'senders', consumer, 'COUNT', count, 'STREAMS', 'mails', from)
+    await read('one', '>', 4)
+    await redis.xdel('mails', '1-2')
+    await sleep(1500)
+    await read('one', 0, 3)
+    await read('one', '1-1', 2)
+    await read('two', 0, 4)
+    const pending = await redis.xpending('mails', 'senders', '-', '+', 4)
+    return pending.map(([id, , idleMs, deliveries]) => [id, idleMs > 1000, deliveries])
+  },
+  async longNumberInFunction() {
+    await redis.function(
+      'LOAD',
+      "#!lua name=long\nredis.register_function('long', function() return ('%d'):format(2^50) end)",
+    )
+    return redis.fcall('long', 0)
+  },
   async expiry() {
     const before = await redis.multi().set('short', 1, 'PX', 300).get('short').exec()
     await sleep(400)
@@ -316,14 +345,13 @@ export const limits = {
     pipeline.client('UNPAUSE').config('SET', 'maxmemory', '1gb')
     return (await pipeline.exec()).map(([error]) => error === null)
   },
-  async longNumberInLua() {
-    await redis.eval("redis.call('zadd', 'long', 1234567890123456, 'a')", 0)
-    return Number(await redis.zscore('long', 'a'))
-  },
+  timeInStruct: () => redis.eval("return (struct.unpack('>I8', struct.pack('>I8', 1767225600000)))", 0),
 }
 
 export const simulatedOnly = {
   tls: () => new Redis(`rediss://${process.env.ADDRESS}`).ping(),
+  // As on Redis 7.2 and later.
+  shortNumberInLua: () => redis.eval("redis.call('set', 'short', 0.1) return redis.call('get', 'short')", 0),
   async expiresInVirtualTime() {
     await redis.set('session', 'open', 'EX', 30)
     await sleep(29_900)
