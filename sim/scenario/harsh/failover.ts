@@ -30,6 +30,8 @@ const LENGTHS_MS = [
   [50, 2000],
   [2000, 10_000],
 ] as const
+/** Every other failover up to this length is proxied. A longer one would cost much CPU, since some clients reconnect at once. */
+const PROXIED_MOST_MS = 10_000
 /** The chance that each further backend fails over too. */
 const TOGETHER = 0.5
 /** The share that interrupt calls. The others meet idle connections. */
@@ -58,12 +60,15 @@ export function drawFailovers(plan: TargetedPlan, cast: Cast, kind: FailoverKind
   const quietMs = endMs(before)
   const atMs = Math.min(plan.latestStartMs, quietMs + dice.time(NEAR_MS, 2 * NEAR_MS))
   const [leastMs, mostMs] = LENGTHS_MS.at((plan.seed - 1) % LENGTHS_MS.length) ?? LENGTHS_MS[0]
+  const round = Math.floor((plan.seed - 1) / LENGTHS_MS.length)
+  const isProxied = kind === 'failover' && mostMs <= PROXIED_MOST_MS && round % 2 === 0
   const failovers = dice
     .shuffled(cast.backends)
     .filter((_, index) => index === 0 || dice.chance(TOGETHER))
     .map(({ name: host }): Step => {
       const silent = kind === 'silent-failover' || undefined
-      return { atMs, do: 'disconnect', host, forMs: dice.time(leastMs, mostMs), failover: true, silent }
+      const forMs = dice.time(leastMs, mostMs)
+      return { atMs, do: 'disconnect', host, forMs, failover: true, silent, ...(isProxied && { proxied: true }) }
     })
   const heal: readonly Step[] = needsFinalHeal(before) ? [{ atMs: quietMs, do: 'heal' }] : []
   return [...heal, ...callsAround(dice, plan, cast, atMs, endMs({ steps: failovers })), ...failovers]

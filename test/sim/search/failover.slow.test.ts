@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, describeScenario, parseScenario, play, scenarioText, shrink } from '../../../sim/index.ts'
 import { actionOf } from '../../../sim/scenario/actions.ts'
@@ -29,6 +30,7 @@ const entry = project.save(
   function connect() {
     socket = require('node:net').connect(5000, 'db', () => (refusals = 0)).setMaxListeners(0).resume()
       .on('error', ({ code }) => code === 'ECONNREFUSED' && refusals++)
+      .on('end', () => process.env.BUG === 'stops at an end' && socket.removeAllListeners('close'))
       .on('close', () => (refusals < 10 || process.env.BUG !== 'gives up') && setTimeout(connect, 1000))
   }
   connect()
@@ -77,6 +79,13 @@ describe('A search', () => {
     const { message } = await failureOf(search('gives up', { faults: 'harsh' }))
     expect(message).toMatch(/db fails over: its connections are reset, and it refuses new ones for 1\d/)
     expect(message).not.toMatch(/socket timeout|add it to backends/)
+  })
+
+  it('finds a client that mistakes a closed connection for a shutdown, and shrinks to the proxy', async () => {
+    const eager = project.save('eager.cjs', readFileSync(entry, 'utf8').replace('connect, 1000', 'connect, 13'))
+    const program = () => ({ entry: eager, env: { BUG: 'stops at an end' } })
+    const { message } = await failureOf(search(undefined, { faults: ['failover'], program, seed: 4, runs: 2 }))
+    expect(message).toContain('db fails over: its connections are reset, and a proxy accepts and closes new ones for')
   })
 
   it('finds a client that keeps a silent socket, and explains the fault', async () => {
@@ -134,6 +143,8 @@ describe('Generated scenarios', () => {
     }
     const lengths = after.flatMap(failoversOf).map(({ forMs }) => forMs)
     expect(lengths.length).toBeGreaterThan(20)
+    const variants = after.flatMap(failoversOf).map(({ forMs, proxied }) => `${forMs <= 10_000} ${proxied}`)
+    expect(new Set(variants)).toEqual(new Set(['true true', 'true undefined', 'false undefined']))
     expect([
       Math.min(...lengths) <= 2000,
       Math.max(...lengths) >= 45_000,
@@ -185,6 +196,12 @@ describe('Shrinking', () => {
     expect(shrunk.scenario.steps.map(actionOf)).toEqual(['vanish', 'restart'])
   })
 
+  it('drops a proxy that the failure does not need', async () => {
+    const proxied = { ...scenario, steps: [{ ...steps[2], proxied: true }] }
+    const shrunk = await shrink(proxied, (candidate) => failoversOf(candidate).length > 0)
+    expect(failoversOf(shrunk.scenario).map((step) => step.proxied)).toEqual([undefined])
+  })
+
   it('tries the failover alone first', async () => {
     const shrunk = await shrink(scenario, (candidate) => failoversOf(candidate).length > 0, { playsAtMost: 1 })
     expect(shrunk.scenario.steps).toEqual([steps[2]])
@@ -201,10 +218,16 @@ describe('The step', () => {
     expect(describeScenario(scenario)).toContain('db fails over silently')
   })
 
+  it('keeps its proxy in a file', () => {
+    const scenario = parseScenario(written({ do: 'failover', forMs: 731, proxied: true }))
+    expect(parseScenario(scenarioText(scenario)).steps).toMatchObject([{ failover: true, proxied: true }])
+  })
+
   it.each([
     [{ do: 'failover' }, 'forMs'],
     [{ do: 'failover', forMs: 1, reset: true }, 'reset cannot be combined with failover'],
     [{ do: 'disconnect', forMs: 1, silent: true }, 'silent needs failover'],
+    [{ do: 'disconnect', forMs: 1, proxied: true }, 'proxied needs failover'],
   ])('%j is refused', (step, message) => expect(() => parseScenario(written(step))).toThrow(message))
 
   it('needs no length to be a fault', async () => {

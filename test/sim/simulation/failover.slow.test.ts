@@ -15,7 +15,7 @@ function server() {
     for (const other of sockets) if (other.writable) other.end('bye')
   }
   net.createServer((socket) => sockets.push(socket.on('error', onError).pipe(socket))).listen(5000)
-  return { errors }
+  return { sockets, errors }
 }
 
 async function started(options = {}) {
@@ -97,6 +97,38 @@ describe.each(KINDS)('A failover with %j', (kind) => {
     await sim.run(3000)
     expect(events).not.toContain('ping')
     if (!kind.silent) expect(events.at(-1)).toMatch(/^ECONN/)
+  })
+})
+
+describe('A proxied failover', () => {
+  const failOver = (sim, forMs) => sim.carryOut({ do: 'disconnect', host: 'db', forMs, failover: true, proxied: true })
+
+  it('accepts and closes connections as HAProxy does, and the server learns of none', async () => {
+    await using sim = await started()
+    const old = await attempt(sim)
+    failOver(sim, 913)
+    const [idle, writing] = [await connect(sim), await connect(sim)]
+    await writing.write('ping')
+    await sim.run(850)
+    expect([old, idle, writing, await attempt(sim)].map(({ events }) => events.join())).toEqual([
+      'connect,ECONNRESET',
+      'connect,end',
+      'connect,end',
+      'connect,end',
+    ])
+    expect([sim.service('db').sockets.length, sim.service('db').errors]).toEqual([1, ['ECONNRESET']])
+    expect((await attempt(sim, { from: 'db' })).events).toEqual(['connect'])
+    await sim.run(41)
+    expect((await attempt(sim)).events).toEqual(['connect'])
+  })
+
+  it('yields to a failover that refuses, and outlasts it', async () => {
+    await using sim = await started()
+    failOver(sim, 913)
+    sim.failover('db', 311)
+    expect((await attempt(sim)).events).toEqual(['ECONNREFUSED'])
+    await sim.run(311)
+    expect((await attempt(sim)).events).toEqual(['connect', 'end'])
   })
 })
 
