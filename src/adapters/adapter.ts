@@ -86,7 +86,7 @@ export function extend<M, D>(
       const sockets: unknown[] = []
       this.apply(options, (socket) => sockets.push(socket))
       if (options.flags?.local) return sockets
-      return new Promise((resolve, reject) => {
+      const missing = await new Promise<number>((onEnd) => {
         const data = { opts: encodeOptions(options) }
         router.request(this, MessageType.FETCH_SOCKETS, data, {
           timeoutMs: options.flags?.timeout || REQUEST_TIMEOUT_MS,
@@ -94,9 +94,11 @@ export function extend<M, D>(
             for (const socket of response.sockets) sockets.push(socket)
             return true
           },
-          onEnd: (missing) => (missing > 0 ? reject(timeoutError(missing)) : resolve(sockets)),
+          onEnd,
         })
       })
+      if (missing > 0) throw timeoutError(missing)
+      return sockets
     }
 
     override async serverSideEmit(packet: unknown[]): Promise<void> {

@@ -24,6 +24,9 @@ interface StreamOptions<Item> {
 /** The encoded size of unread items at which those that may be dropped are. */
 export const UNREAD_BYTES_LIMIT: number = 128 * 1024 * 1024
 
+/** Stands for an error that is made only within the next call of `next`, so that its stack names the reader. */
+const OVERFLOWED = Symbol()
+
 export class ItemStream<Item> implements AsyncIterableIterator<Item> {
   /** Bound: the beginning, and `mostUnread`. */
   #unread: Item[]
@@ -122,13 +125,14 @@ export class ItemStream<Item> implements AsyncIterableIterator<Item> {
     this.#unread = this.#unread.filter((item) => !this.#mayBeDropped(item))
     if (this.#unread.length <= this.#mostUnread) return this.#onDrop(before - this.#unread.length)
     this.#unread = []
-    this.end(new RollcallError('ROLLCALL_OVERFLOW', `a reader of events() left more than ${this.#mostUnread} events unread, so its stream has ended; move slow work out of the loop`))
+    this.end(OVERFLOWED)
   }
 
   #finish(reader: Reader<Item>): void {
     const failure = this.#failure
     this.#failure = undefined
     if (failure === undefined) reader.resolve({ value: undefined, done: true })
-    else reader.reject(failure)
+    else if (failure !== OVERFLOWED) reader.reject(failure)
+    else reader.reject(new RollcallError('ROLLCALL_OVERFLOW', `a reader of events() left more than ${this.#mostUnread} events unread, so its stream has ended; move slow work out of the loop`))
   }
 }

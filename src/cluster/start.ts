@@ -1,4 +1,5 @@
 /** The promise of `start()`. The runtime decides when the wait is over (src/runtime/joining/joining.ts). */
+import { forCaller } from '../client/caller.ts'
 import type { DeprecatedStarted } from '../deprecated.ts'
 import { RollcallError } from '../errors.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -72,7 +73,7 @@ export class PendingStart {
   /** The reason of an aborted signal takes precedence over `error`. */
   reject(error: RollcallError): void {
     this.#cleanUp()
-    this.#reject(this.#signal?.reason ?? error)
+    this.#reject(this.#signal?.reason ?? forCaller(error))
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The client of direct messages: converts between the user's data and bytes, and holds the promises of open calls. */
 import { atOnce, printed } from '../../checks.ts'
+import { forCaller, forCallers } from '../../client/caller.ts'
 import type { Client, ClientContext } from '../../client/client.ts'
 import { Early } from '../../client/early.ts'
 import { WANTS_NOTICES } from './frames.ts'
@@ -157,7 +158,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const expire = (): void => {
       if (asked.hasLeft) return answer.reject(goneWithoutReply(name, 'left'))
       const cause = isLocal ? 'local' : timeoutCause(view.current(name), this.#stalls.get(name), asked.progress)
-      answer.reject(timeoutError(name, timeoutMs, cause))
+      answer.reject(forCaller(timeoutError(name, timeoutMs, cause)))
     }
     const timeout = this.timeouts.start(timeoutMs, expire, id)
     const asked: Asked<D> = { name, answer, timeout, hasLeft: false, progress: NO_PROGRESS }
@@ -267,7 +268,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   #onNotPlain({ name, notPlain, call }: Extract<DirectEvent, { type: 'not-plain' }>): void {
     const cause = notPlainError(name, notPlain)
     if (call === 'reply') return this.#warnOfReply(name, cause)
-    if (call !== 'send') return this.#asked.get(call.id)?.answer.reject(cause)
+    if (call !== 'send') return this.#asked.get(call.id)?.answer.reject(forCaller(cause))
     this.losses.stats.lost++
     this.#parts.warn(
       { kind: 'message', about: 'send' },
@@ -337,14 +338,10 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const asked = this.#asked.get(id)
     const member = this.memberOf(from)
     if (member === undefined || asked === undefined) return
-    const refused = (problem: string, options?: { readonly cause: unknown }): void =>
-      asked.answer.reject(
-        new RollcallError(
-          'ROLLCALL_MESSAGE',
-          `the reply from ${JSON.stringify(from.name)} cannot be ${problem}`,
-          options,
-        ),
-      )
+    const refused = (problem: string, options?: { readonly cause: unknown }): void => {
+      const message = `the reply from ${JSON.stringify(from.name)} cannot be ${problem}`
+      asked.answer.reject(forCaller(new RollcallError('ROLLCALL_MESSAGE', message, options)))
+    }
     const read = data.length === 0 ? undefined : this.read(data, member, 'a reply')
     if (read === undefined) refused('sent; see the ROLLCALL_MESSAGE warning on that member')
     else if ('cause' in read) refused(`read (${messageOf(read.cause)})`, read)
@@ -372,7 +369,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   /** Nothing more is said or heard. */
   end(failure: RollcallError): void {
-    for (const { answer } of [...this.#asked.values()]) answer.reject(failure)
+    for (const { answer } of [...this.#asked.values()]) answer.reject(forCallers(failure))
     this.#early.end()
     this.#queuedRequests.end()
     for (const [name, count] of this.#backlogs) this.losses.onUnhandled(name, 'closed', count)
@@ -437,7 +434,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 }
 
 function goneWithoutReply(name: string, reason: LeaveReason): RollcallError {
-  return noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without a reply`)
+  return forCaller(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without a reply`))
 }
 
 function noMember(name: string, problem: string): RollcallError {

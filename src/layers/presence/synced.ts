@@ -1,4 +1,5 @@
 import { abortSignal, number, objectOf, optional, printed, problemList, problemsOf } from '../../checks.ts'
+import { forCaller, forCallers, withCaller } from '../../client/caller.ts'
 import type { ClientContext } from '../../client/client.ts'
 import { Pending } from '../../client/pending.ts'
 import { RollcallError } from '../../errors.ts'
@@ -40,12 +41,18 @@ export class SyncWaits<M> {
     const { signal, timeoutMs } = checkOptions(options)
     lifecycle.checkIsMember()
     if (lifecycle.state === 'closed') throw lifecycle.error('presence entries no longer arrive')
-    const wait = new Pending<void>(surroundings, { signal, timeoutMs, unref }, () => this.#timeout(timeoutMs))
+    const wait = new Pending<void>(surroundings, { signal, timeoutMs, unref }, () =>
+      forCaller(this.#timeout(timeoutMs)),
+    )
     if (wait.isSettled) return wait.promise
     wait.onSettled = () => this.#remove(wait)
     this.#waits.add(wait)
     if (this.#timer === undefined) this.#requestMissing()
-    return keepAlive(wait.promise)
+    try {
+      await keepAlive(wait.promise)
+    } catch (error) {
+      throw withCaller(error, signal)
+    }
   }
 
   onStarted(): void {
@@ -65,7 +72,7 @@ export class SyncWaits<M> {
   }
 
   end(failure: RollcallError): void {
-    for (const wait of this.#waits) wait.reject(failure)
+    for (const wait of this.#waits) wait.reject(forCallers(failure))
   }
 
   #requestMissing(): void {
