@@ -23,7 +23,8 @@ import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
 import { fetchPartitions } from './survey/fetch.ts'
 import { type BrokenLink, LINK_REMEDY, linkTexts } from './survey/links.ts'
-import { type Sides, sidesText, splitLines } from './survey/sides.ts'
+import { REACH_REMEDY, unreachedTexts } from './survey/reach.ts'
+import { type Sides, sidesText, splitLines, type Unreached } from './survey/sides.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
 import { counted, duration, grouped, jsonText, print, printWrapped, widthOf, wrapped } from './text.ts'
 import { type Responder, type Unlisted, unlistedAmong } from './unlisted.ts'
@@ -67,6 +68,8 @@ interface Examined {
   /** Present if a member of this cluster has replied. */
   readonly responder?: Responder
 }
+
+const OWN_WARNINGS = '. This command has also tried without the key or the cluster name, so that member may warn of refused datagrams even if both are right'
 
 const CLOSED_PORT: Finding = { about: 'port', state: 'wrong', says: 'unreachable: nothing is listening on this port', todo: 'start a member there, or correct the address' }
 
@@ -159,7 +162,7 @@ async function examine(address: Address, shared: Shared, patienceMs: number): Pr
     const quiet = surroundings.isWindows === true ? 'Windows and some firewalls' : 'some firewalls'
     return { findings: [{
       about: 'port', state: 'wrong', says: `no reply within ${duration(patienceMs)}`,
-      todo: `${SHARED_FLAGS_REMEDY} (here: ${own}). Check that a member runs there, since ${quiet} do not report a closed port. Then check that member's log for a warning about a refused datagram. If there is one, the cluster name or keys differ, or its allow option excludes this machine. If there is none, UDP is blocked, the address is wrong, or the member is stalled. The warning appears at most once a minute, so it may name another sender`,
+      todo: `${SHARED_FLAGS_REMEDY} (here: ${own}). Check that a member runs there, since ${quiet} do not report a closed port. If all that is right, UDP is blocked in one direction, the member is stalled, or its allow option excludes this machine${tried.length > 1 ? OWN_WARNINGS : ''}`,
     }] }
   }
   if (!('guess' in answer)) return { findings: [answer] }
@@ -199,13 +202,15 @@ function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
   }
 }
 
-function aboutMembers(members: readonly Member[]): readonly Finding[] {
+function aboutMembers(members: readonly Member[], unreached: readonly Unreached[]): readonly Finding[] {
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - Date.now() > CLOCKS_AGREE_MS)
   const [first] = members
   // From outside, the first member of a cluster and one whose seeds are down look the same.
   const alone = first === undefined || members.length > 1 ? '' : `: ${escaped(first.name)} at ${first.address}`
   return [
-    { about: 'list', state: 'good', says: `received the full list of ${counted(members.length, 'member')}${alone}` },
+    unreached.length === 0 ? { about: 'list', state: 'good', says: `received the full list of ${counted(members.length, 'member')}${alone}` } : {
+      about: 'list', state: 'note', says: `some members get no reply at the address that a peer advertises: ${unreachedTexts(unreached).join('; ')}`, todo: REACH_REMEDY,
+    },
     ahead.length === 0 ? { about: 'clocks', state: 'good', says: 'by this machine’s clock, all members started in the past' } : {
       about: 'clocks', state: 'wrong', says: `by this machine’s clock, ${ahead.map(({ name }) => name).join(', ')} started in the future`, todo: 'synchronise the clocks, for example with NTP',
     },
@@ -215,7 +220,7 @@ function aboutMembers(members: readonly Member[]): readonly Finding[] {
 /** Only a note: a health check that failed on every side would restart the whole cluster. */
 function aboutSides(sides: Sides): readonly Finding[] {
   if (sides.length === 0) return []
-  return [{ about: 'list', state: 'note', says: `the cluster is split: ${escaped(sidesText(sides))}`, todo: 'check that UDP passes between the sides, and that they have the same keys' }]
+  return [{ about: 'list', state: 'note', says: `the cluster is split: ${escaped(sidesText(sides))}`, todo: 'check that UDP passes between the sides, that they have the same keys, and that each member advertises an address that all can reach' }]
 }
 
 /** Only a note, as for a split. */
@@ -287,14 +292,14 @@ export const check: Command = command({
       }
     }
   }
-  const { sides, brokenLinks } = await surveyed
+  const { sides, brokenLinks, unreached } = await surveyed
   const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))
   if (isReached) {
     const { cluster, keys } = resolveOptions(shared)
     // This comes first, because an observer can lead separate groups to each other.
     const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
     const observer = await observing(values, seeds, shared, console)
-    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...aboutSides(sides), ...aboutLinks(brokenLinks), ...unlisted.map(aboutUnlisted)])
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members(), unreached)), ...aboutSides(sides), ...aboutLinks(brokenLinks), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }
   if (values.json) print(output, [jsonText(all)])

@@ -7,7 +7,8 @@ import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, removalLines } from './removals.ts'
 import { partialLines } from './survey/links.ts'
-import { splitLines } from './survey/sides.ts'
+import { unreachedLines } from './survey/reach.ts'
+import { splitLines, type Unreached } from './survey/sides.ts'
 import { columns, duration, jsonText, print, printWrapped, widthOf } from './text.ts'
 
 /** In one line, and whatever a member may say harmless for a terminal. */
@@ -15,8 +16,8 @@ export function metadataText({ metadata }: Member): string {
   return metadata === null || metadata === undefined ? '' : escaped(JSON.stringify(metadata))
 }
 
-function stateText({ state, busy, indirect }: Member): string {
-  return `${state}${busy ? ',busy' : ''}${indirect ? ',indirect' : ''}`
+function stateText({ name, state, busy, indirect }: Member, unreached: readonly Unreached[] = []): string {
+  return `${state}${busy ? ',busy' : ''}${indirect ? ',indirect' : ''}${unreached.some(({ to }) => to === name) ? ',unreached' : ''}`
 }
 
 function failureText({ hung, saidSo }: DepartedMember): string {
@@ -33,17 +34,17 @@ export const members: Command = command({
   const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values, console.errors)]
   const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, seeds, shared)
-  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks)])
+  const { removals, sides, brokenLinks, unreached } = await fetchRemovals(cluster, seeds, shared)
+  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks), ...unreachedLines(unreached)])
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.
   const failed = cluster.departed().filter(({ reason }) => reason === 'failed')
   // Nor can it know who has returned how often.
   const listed = all.map(({ returns: _, ...member }) => member)
-  if (values.json) print(console.output, [jsonText({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals, sides, brokenLinks })])
+  if (values.json) print(console.output, [jsonText({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals, sides, brokenLinks, unreached })])
   else {
     const up = ({ startedAtMs }: Member): string => duration(Math.max(0, Date.now() - startedAtMs))
-    const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member), up(member)])])
+    const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member, unreached), up(member)])])
     const width = widthOf(console.output)
     const full = rows.map((row, index) => `${row}  ${index === 0 ? 'metadata' : metadataText(all[index - 1] as Member)}`.trimEnd())
     print(console.output, console.output.isTTY === true ? full.map((row) => cut(row, width)) : full)

@@ -32,6 +32,7 @@ interface Recent {
   readonly removals: readonly Removal[] | undefined
   readonly sides: Sides | undefined
   readonly brokenLinks: Survey['brokenLinks']
+  readonly unreached: Survey['unreached']
 }
 
 export async function fetchRemovals(observer: Cluster, given: readonly string[], shared: Shared): Promise<Recent> {
@@ -50,8 +51,8 @@ export async function fetchRemovals(observer: Cluster, given: readonly string[],
     ...options,
     linkWitnesses: BRIEF_LINK_WITNESSES,
   })
-  const { accounts, sides, brokenLinks } = found
-  return { removals: accounts.length === 0 ? undefined : removalsOf(found), sides, brokenLinks }
+  const { accounts, sides, brokenLinks, unreached } = found
+  return { removals: accounts.length === 0 ? undefined : removalsOf(found), sides, brokenLinks, unreached }
 }
 
 export function removalsOf(found: Survey): readonly Removal[] {

@@ -13,7 +13,7 @@ import type { Subject } from '../why/subject.ts'
 import { discoveredSeeds } from './discovered.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
-import type { Sides } from './sides.ts'
+import type { Sides, Unreached } from './sides.ts'
 import { type SeedAddresses, type Survey, survey } from './survey.ts'
 
 /** For commands that survey on the side. Health checks run them, so a dead member must not hold them up for long. */
@@ -60,6 +60,7 @@ export async function prepareSurvey(
 interface Partitions {
   readonly sides: Sides
   readonly brokenLinks: readonly BrokenLink[]
+  readonly unreached: readonly Unreached[]
 }
 
 export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Partitions> {
@@ -70,10 +71,11 @@ export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, pa
   const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
   const surroundings = realSurroundings()
   const options = { cluster, keys, surroundings, patienceMs: BRIEF_GRACE_MS, linkWitnesses: BRIEF_LINK_WITNESSES }
-  const [requests] = await Promise.all([askForLinks(witnesses, options), lists.askRemoved([], BRIEF_GRACE_MS)])
-  const { claims, sides } = lists.membership()
+  const checked = lists.askRemoved([], BRIEF_GRACE_MS).then(() => lists.checkReach())
+  const [requests] = await Promise.all([askForLinks(witnesses, options), checked])
+  const { claims, sides, unreached } = lists.membership()
   const accounts = requests.map((request) => request.account(surroundings.now()))
-  return { sides, brokenLinks: brokenLinksIn(accounts, claims) }
+  return { sides, unreached, brokenLinks: brokenLinksIn(accounts, claims) }
 }
 
 /** `report` is told of each seed that has no address. */

@@ -50,7 +50,7 @@ export function brokenLinksIn(accounts: readonly Account[], claims: readonly Cla
 }
 
 /** Such as `a and b cannot reach c`: one for each group of members that miss the same peers. */
-export function linkTexts(links: readonly BrokenLink[]): readonly string[] {
+export function linkTexts(links: readonly Pick<BrokenLink, 'from' | 'to'>[]): readonly string[] {
   const members = groupedBy(links, ({ from }) => from).map((own) => ({
     name: own[0].from,
     peers: own.map(({ to }) => to),

@@ -1,8 +1,9 @@
 /** The part of a survey that all commands share: it downloads member lists, and keeps each one. */
 import { realSurroundings } from '../../net/surroundings.ts'
 import { saysLiving } from '../../protocol/members/precedence.ts'
-import { type Address, addressText } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, type Instance, sameAddress } from '../../protocol/types.ts'
 import { type ListOptions, ListRequest } from './list-request.ts'
+import { unreachedBy } from './reach.ts'
 import { compareLists, type MemberList, type Membership } from './sides.ts'
 
 /** Once one seed has replied, the network works, and a member that takes longer than this is stalled or unreachable. */
@@ -10,6 +11,10 @@ export const STRAGGLER_MS = 1500
 
 /** One reply is enough to reveal a side. */
 const MOST_FAILED_ASKED = 16
+
+/** How many members ping their peers, and how many each. Health checks must not load a large cluster. */
+const MOST_PINGING = 16
+const MOST_PINGED = 32
 
 export type Outcome = MemberList | 'vacant' | 'silent'
 
@@ -19,6 +24,8 @@ export class ListSurvey {
   readonly #options: ListOptions
   readonly #ofSeeds: MemberList[] = []
   readonly #ofRemoved: MemberList[] = []
+  /** Key: instance. Bound: {@link MOST_PINGING}. */
+  readonly #silences = new Map<Instance, readonly Claim[]>()
 
   constructor(options: ListOptions) {
     this.#options = options
@@ -26,7 +33,7 @@ export class ListSurvey {
 
   membership(): Membership {
     const { surroundings = realSurroundings() } = this.#options
-    return compareLists(this.#ofSeeds, this.#ofRemoved, surroundings.wallClock())
+    return compareLists(this.#ofSeeds, this.#ofRemoved, surroundings.wallClock(), this.#silences)
   }
 
   /** After the first reply, the other seeds have `graceMs` for theirs. */
@@ -47,6 +54,24 @@ export class ListSurvey {
     const lists = await this.#download(addresses, { ...this.#options, patienceMs })
     this.#ofRemoved.push(...lists)
     return lists
+  }
+
+  /**
+   * Has the members that have replied ping their peers, if one has replied at another address than it advertises. Such members
+   * can exchange lists for ever without reaching each other, and then serve lists that have all of them.
+   */
+  async checkReach(): Promise<void> {
+    const lists = [...this.#ofSeeds, ...this.#ofRemoved]
+    if (lists.every(({ owner, address }) => sameAddress(owner.address, address))) return
+    const byOwner = new Map(lists.map((list) => [list.owner.instance, list]))
+    const hasReplied = ({ instance }: Claim): number => Number(byOwner.has(instance))
+    const options = { ...this.#options, surroundings: this.#options.surroundings ?? realSurroundings() }
+    const ask = async (list: MemberList): Promise<void> => {
+      const peers = list.claims.filter((claim) => claim !== list.owner && saysLiving(claim))
+      const targets = peers.sort((one, other) => hasReplied(other) - hasReplied(one)).slice(0, MOST_PINGED)
+      if (targets.length > 0) this.#silences.set(list.owner.instance, await unreachedBy(list, targets, options))
+    }
+    await Promise.all([...byOwner.values()].slice(0, MOST_PINGING).map(ask))
   }
 
   async #download(addresses: readonly Address[], options: ListOptions, graceMs?: number): Promise<MemberList[]> {

@@ -2,7 +2,7 @@
 import { escaped } from '../../characters.ts'
 import { LATELY_FAILED_MS } from '../../protocol/counters.ts'
 import { compareClaims, saysLiving } from '../../protocol/members/precedence.ts'
-import { type Address, type Claim, startOf } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, type Instance, startOf } from '../../protocol/types.ts'
 import { counted, namesText } from '../text.ts'
 
 export interface MemberList {
@@ -15,27 +15,50 @@ export interface MemberList {
 /** The names on each side of a partition, the largest side first. Empty if there is none. */
 export type Sides = readonly (readonly string[])[]
 
+/** `to` is on the list that `from` serves, but does not answer its pings at `address`. */
+export interface Unreached {
+  readonly from: string
+  readonly to: string
+  readonly address: string
+}
+
+/** The peers that a list's owner does not reach. Key: the owner's instance. */
+export type Silences = ReadonlyMap<Instance, readonly Claim[]>
+
 export interface Membership {
   /** One for each name. A member lives if it does on any side. */
   readonly claims: readonly Claim[]
   readonly sides: Sides
+  /** Sorted by name. A suspect is expected to be silent, and is left out. */
+  readonly unreached: readonly Unreached[]
 }
 
 /** The lists of members that the seeds have `removed` count only if they form a side of their own. */
-export function compareLists(seeds: readonly MemberList[], removed: readonly MemberList[], nowMs: number): Membership {
-  const groups = connected([...seeds, ...removed]).map((lists) => {
+export function compareLists(
+  seeds: readonly MemberList[],
+  removed: readonly MemberList[],
+  nowMs: number,
+  silences: Silences = new Map(),
+): Membership {
+  const reaches: Reaches = (list, claim) =>
+    listsAsLiving(list, claim) &&
+    !silences.get(list.owner.instance)?.some(({ instance }) => instance === claim.instance)
+  const groups = connected([...seeds, ...removed], reaches).map((lists) => {
     const ofSeeds = lists.filter((list) => seeds.includes(list))
-    return { hasSeed: ofSeeds.length > 0, claims: merged(ofSeeds.length > 0 ? ofSeeds : lists) }
+    const claims = merged(ofSeeds.length > 0 ? ofSeeds : lists)
+    const own = claims.filter((claim) => !saysLiving(claim) || lists.some((list) => reaches(list, claim)))
+    return { hasSeed: ofSeeds.length > 0, claims, own }
   })
   const sides = groups.filter((group) => {
     const others = groups.flatMap((other) => (other === group ? [] : other.claims))
-    return isSide(group.claims, others, nowMs)
+    return isSide(group.own, others, nowMs)
   })
   const claims = groups.filter((group) => group.hasSeed || sides.includes(group)).flatMap((group) => group.claims)
-  const names = sides.map((side) => side.claims.filter(saysLiving).map(({ name }) => name))
+  const names = sides.map((side) => side.own.filter(saysLiving).map(({ name }) => name))
   return {
     claims: [...new Map([...newest(claims), ...newest(claims.filter(saysLiving))]).values()],
     sides: names.length > 1 ? sortedSides(names) : [],
+    unreached: unreachedIn([...seeds, ...removed], silences),
   }
 }
 
@@ -68,12 +91,26 @@ export function sidesText(sides: Sides): string {
   return sides.map((side) => namesText(side)).join(' | ')
 }
 
-function connected(lists: readonly MemberList[]): readonly (readonly MemberList[])[] {
+/** Whether that member lives on the list, and is not known to be silent to its owner. */
+type Reaches = (list: MemberList, claim: Claim) => boolean
+
+function unreachedIn(lists: readonly MemberList[], silences: Silences): readonly Unreached[] {
+  const byName = (one: Claim, other: Claim): number => (one.name < other.name ? -1 : 1)
+  const owners = [...new Map(lists.map(({ owner }) => [owner.instance, owner])).values()]
+  return owners.sort(byName).flatMap(({ name: from, instance }) => {
+    const peers = (silences.get(instance) ?? []).filter(({ state }) => state === 'alive').sort(byName)
+    return peers.map(({ name, address }) => ({ from, to: name, address: addressText(address) }))
+  })
+}
+
+function connected(lists: readonly MemberList[], reaches: Reaches): readonly (readonly MemberList[])[] {
+  // Over a broken link, two members still list each other if both reach a third.
+  const isLinked = (one: MemberList, other: MemberList): boolean =>
+    reaches(one, other.owner) ||
+    (listsAsLiving(one, other.owner) && one.claims.some((third) => reaches(one, third) && reaches(other, third)))
   let groups: MemberList[][] = []
   for (const list of lists) {
-    const linked = groups.filter((group) =>
-      group.some((other) => listsAsLiving(list, other.owner) || listsAsLiving(other, list.owner)),
-    )
+    const linked = groups.filter((group) => group.some((other) => isLinked(list, other) || isLinked(other, list)))
     groups = [...groups.filter((group) => !linked.includes(group)), [...linked.flat(), list]]
   }
   return groups

@@ -12,7 +12,7 @@ import { type AccountOptions, AccountRequest } from './account.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
 import { type Account, byAge, isRefusal, isRemoval, type Observation, series, TOGETHER_MS } from './observation.ts'
-import type { MemberList, Sides } from './sides.ts'
+import type { MemberList, Sides, Unreached } from './sides.ts'
 
 interface Place {
   readonly name: string
@@ -38,6 +38,8 @@ export interface Survey {
   readonly sides?: Sides
   /** Present during a partial partition. */
   readonly brokenLinks?: readonly BrokenLink[]
+  /** Present if members get no reply at the address that a peer advertises. */
+  readonly unreached?: readonly Unreached[]
   /** Members whose release keeps no history. */
   readonly older: readonly string[]
   /** Members and seeds that did not reply. */
@@ -89,7 +91,8 @@ class Surveyor {
     const unasked = this.#lists.membership().claims.filter(({ name }) => !this.#asked.has(name))
     const linkRequests = askForLinks(unasked, { ...this.#options, patienceMs: this.#graceMs })
     await witnessed
-    await this.#askWitnesses(await this.#lists.askRemoved(this.#formerAddresses(), this.#graceMs))
+    const removed = await this.#lists.askRemoved(this.#formerAddresses(), this.#graceMs)
+    await Promise.all([this.#askWitnesses(removed), this.#lists.checkReach()])
     const expected = seeds
       .flatMap((ofSeed) => inUsedFamilies(ofSeed, this.#lists))
       .filter((each) => asked.includes(each))
@@ -98,7 +101,7 @@ class Surveyor {
 
   #result(seeds: readonly string[], linkRequests: readonly AccountRequest[]): Survey {
     const { outcomes } = this.#lists
-    const { claims, sides } = this.#lists.membership()
+    const { claims, sides, unreached } = this.#lists.membership()
     const accounts = this.#accounts()
     const linkAccounts = linkRequests
       .map((request) => request.account(this.#options.surroundings.now()))
@@ -114,6 +117,7 @@ class Surveyor {
       failed: claims.filter((claim) => !saysLiving(claim)).map(placeOf),
       ...(sides.length > 0 && { sides }),
       ...(brokenLinks.length > 0 && { brokenLinks }),
+      ...(unreached.length > 0 && { unreached }),
       older: [...this.#older],
       silent: [...seeds.filter(isSilent), ...this.#silent],
       vacant: [...outcomes.keys()].filter((address) => outcomes.get(address) === 'vacant'),
