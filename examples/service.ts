@@ -5,13 +5,13 @@
 // #region life cycle
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, NODE_ENV, ROLLCALL_CLUSTER, ROLLCALL_KEY, ROLLCALL_SEEDS = '' } = process.env
+const { NAME, HOST, UDP_PORT, NODE_ENV, ROLLCALL_CLUSTER, ROLLCALL_KEY, ROLLCALL_SEEDS } = process.env
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
   port: UDP_PORT === undefined ? undefined : Number(UDP_PORT), // undefined: 7390
-  seeds: ROLLCALL_SEEDS.split(',').filter((seed) => seed !== ''),
+  seeds: ROLLCALL_SEEDS, // undefined: it founds a cluster
   keys: ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined), // an empty key is refused
 })
 cluster.on('join', (member) => console.log('join', member.name, member.address))

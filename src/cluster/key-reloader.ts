@@ -82,7 +82,7 @@ export class KeyReloader {
       if (!sameKeys(keys, unconfirmed))
         return this.#onFailure({ problem: 'returned different keys in two consecutive calls' })
     }
-    ring.adopt({ secrets: keys.map(({ secret }) => secret), sealing: ring.sealing })
+    ring.replace(keys)
     onChange()
     this.#first?.onLoad()
     this.#first = undefined

@@ -7,6 +7,12 @@ const seedEntries = listOf((seed) => seed.replace(/^udp:\/\/([^/]+)\/?$/i, '$1')
 
 export const seedList: Normalizer = (value) => seedEntries(redactCloudQueries(value))
 
+/** Whether seeds are given as text, or as an array of texts, without any entry. */
+export function isEmptySeedText(value: unknown): boolean {
+  const isText = typeof value === 'string' || (Array.isArray(value) && value.length > 0)
+  return isText && (seedList(value) as readonly unknown[]).length === 0
+}
+
 /** A host without padding, and an IPv6 address without brackets. */
 export function bareHost(value: unknown): unknown {
   return typeof value === 'string' ? unquote(value).replace(/^\[([\da-f]*:[^\]]*)\]$/i, '$1') : value

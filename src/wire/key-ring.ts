@@ -12,7 +12,7 @@
  * | `require` | sealed | only sealed |
  */
 import { createCipheriv, createDecipheriv, createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto'
-import { isBlank, isOnlyComments, isOversized, keyEntries, type KeyText, parseKeyText } from '../input/keys.ts'
+import { isBlank, isOnlyComments, isOversized, isTextKey, keyEntries, type KeyText, parseKeyText } from '../input/keys.ts'
 import { isBytes } from '../input/realm.ts'
 import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import type { Random } from '../protocol/tools/random.ts'
@@ -84,12 +84,17 @@ export class KeyRing {
     return { secrets: this.#keys.map(({ secret }) => secret), sealing: this.#sealing }
   }
 
-  /** Takes over the state of another ring. Replay windows survive for the keys that stay. */
+  /** Takes over the state of another ring. */
   adopt({ secrets, sealing }: RingState): void {
-    const keys = secrets.map((secret) => new RingKey(secret)).map((key) => this.#find(key) ?? key)
+    this.replace(secrets.map((secret) => new RingKey(secret)))
+    this.#sealing = sealing
+  }
+
+  /** Replay windows survive for the keys that stay. */
+  replace(given: readonly RingKey[]): void {
+    const keys = given.map((key) => this.#find(key) ?? key)
     for (const held of this.#keys) if (!keys.includes(held)) this.#lives.forget(held)
     this.#keys = keys
-    this.#sealing = sealing
     this.#sealer = undefined
   }
 
@@ -242,11 +247,14 @@ export const FINGERPRINT_DIGITS = 8
 export class RingKey {
   /** Eight hexadecimal digits by which people tell keys apart. They say nothing about the key. */
   readonly fingerprint: string
+  /** It was given as raw bytes that are text, such as a placeholder. */
+  readonly isText: boolean
   /** What HKDF extracts from the key. All else is expanded from it; the key is not kept. Does not show its bytes when printed. */
   readonly #extracted: KeyObject
 
   /** Takes {@link KEY_BYTES} random bytes, or the `secret` of another key. */
-  constructor(source: Uint8Array | KeyObject) {
+  constructor(source: Uint8Array | KeyObject, isText: boolean = false) {
+    this.isText = isText
     this.#extracted = ArrayBuffer.isView(source) ? extract(source) : source
     const derived = this.#expand(LABELS.fingerprint, NOTHING, '')
     this.fingerprint = createHash('sha256').update(derived).digest('hex').slice(0, FINGERPRINT_DIGITS)
@@ -283,7 +291,7 @@ export type KeyInput = Uint8Array | string
 
 /** The key, or what is wrong with it. A problem never quotes the value, which may be all but one character of a secret. */
 export function readKey(written: unknown): RingKey | { readonly problem: string } {
-  if (isBytes(written) && written.length === KEY_BYTES) return isOnlyComments(written) ? wrong('a file with only comments') : new RingKey(written)
+  if (isBytes(written) && written.length === KEY_BYTES) return isOnlyComments(written) ? wrong('a file with only comments') : new RingKey(written, isTextKey(written))
   if (isOversized(written)) return wrong('more than 1 MiB, which is too large for a key file')
   if (isBlank(written)) return wrong('an empty value (generate a key with "npx rollcall key")')
   const [entry, ...others] = keyEntries(written)
