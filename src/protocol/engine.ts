@@ -42,6 +42,7 @@ import { Join } from './lifecycle/join.ts'
 import { Newcomers } from './lifecycle/newcomers.ts'
 import { Greetings, type GreetingParts, type SeedStatus } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
+import type { UnlistedSeed } from './lists/seed-rounds.ts'
 import { Admission } from './members/admission.ts'
 import { type FormerMember, rememberFormer } from './members/former.ts'
 import { isIndirect } from './members/reachability.ts'
@@ -396,6 +397,15 @@ export class Engine {
   /** Whether anybody, even this member, has replied at an address of the latest lookup of the seeds. */
   hasSeedReplied(address: Address): boolean {
     return this.#parts.greetings.seeds.hasReplied(address)
+  }
+
+  get unlistedSeeds(): readonly UnlistedSeed[] {
+    return this.#parts.greetings.seeds.unlisted
+  }
+
+  /** Whether the user sees a peer of that name, unless `admit` hides it. */
+  isListed(name: string): boolean {
+    return this.#parts.members.get(name)?.isListed === true
   }
 
   /** Changes this member's metadata: others see an update of the same life. */

@@ -31,7 +31,7 @@ import { profileWarning } from './profile-warning.ts'
 import { ipv6OnlyWarning, sendWarning } from './send-warnings.ts'
 import { type RuntimeStats, TrafficCounters } from './traffic.ts'
 import { VacatedAddresses } from './vacated.ts'
-import { engineWarning, foreignWarning, isForeign, removedWarning, Warnings } from './warnings.ts'
+import { engineWarning, foreignWarning, isForeign, removedWarning, unreachedByWarning, Warnings } from './warnings.ts'
 
 /** Short, because the member is absent from its predecessor's exit until the next attempt. */
 const BIND_RETRY_MS = 50
@@ -207,7 +207,7 @@ export class Runtime implements Port {
       waitsForNameUntil: this.#predecessorDeadline,
       tell: (event) => this.#onEngineEvent(event, endpoint),
       afterInput: () => this.#joining.afterInput(endpoint),
-      excluded: (from) => this.#joining.wait?.onExcluded(from),
+      excluded: (from) => this.#joining.onExcluded(from),
       dropped: (reason, from, isStray) => this.#onDropped(reason, from, isStray),
     })
     this.#endpoint = endpoint
@@ -239,7 +239,7 @@ export class Runtime implements Port {
         this.#joining.seeds.onPeer()
         return this.#emit(event)
       case 'seek-seeds':
-        return this.#joining.seeds.lookUp(endpoint)
+        return this.#joining.onRoundDue(endpoint)
       case 'alone':
         return this.#joining.seeds.onAlone()
       case 'seen': {
@@ -252,6 +252,8 @@ export class Runtime implements Port {
         addressChoice.onUnreached(event.seen)
         this.#advertisedName?.onUnreached()
         return this.#warnings.warn({ kind: event.type }, () => addressChoice.unreachedError(engine.self.address))
+      case 'unreached-by':
+        return this.#warnings.warn({ kind: event.type, once: true }, () => unreachedByWarning(event.peer, engine.self))
       case 'limit':
       case 'namesake':
       case 'duplicate':
@@ -298,7 +300,7 @@ export class Runtime implements Port {
 
   #onDropped(reason: DropReason, from: Address, isStray: boolean): void {
     if (!isForeign(reason)) return
-    this.#joining.wait?.note(from, { type: 'foreign', reason })
+    this.#joining.note(from, { type: 'foreign', reason })
     if (isStray) return
     this.#inTurn(() =>
       this.#warnings.warn({ kind: reason }, () => foreignWarning(reason, from, this.#ring.fingerprints)),
@@ -313,7 +315,7 @@ export class Runtime implements Port {
     const { to, cause } = trouble
     const about = reasonOf(cause)
     this.#counters.failedSends++
-    this.#joining.wait?.note(to, { type: 'unsendable', reason: about })
+    this.#joining.note(to, { type: 'unsendable', reason: about })
     if (this.#vacated.onSendFailed(to, this.#endpoint?.engine)) return
     this.#inTurn(() =>
       this.#warnings.warn({ kind: 'send', about }, () => sendWarning(to, cause, this.#transport?.bound)),

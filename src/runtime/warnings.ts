@@ -97,6 +97,10 @@ export function unreadWarning(): RollcallError {
   return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
 }
 
+export function unreachedByWarning(peer: Claim, self: Claim): RollcallError {
+  return new RollcallError('ROLLCALL_ADDRESS', `${JSON.stringify(peer.name)} at ${addressText(peer.address)} keeps reporting that it gets no reply from this member at ${addressText(self.address)}, which it advertises, so that peer may not list it: allow inbound UDP there, and set advertise.host and advertise.port to an address that all members can reach`)
+}
+
 const MORE_CPU = 'Raise its CPU limit or request, or run fewer processes on this host'
 
 export function removedWarning(silentMs: number, { hasStalled, jumpMs, isShortOfCpu }: ReturnType<Engine['removalClues']>, hasThread: boolean): RollcallError {

@@ -192,6 +192,7 @@ export function eventWords(event: EngineEvent): string {
     case 'joined':
     case 'seek-seeds':
     case 'unreached':
+    case 'unreached-by':
     case 'alone':
     case 'cut-off':
     case 'removed':

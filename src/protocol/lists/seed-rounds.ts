@@ -6,7 +6,16 @@ import type { Entry, MemberTable } from '../members/table.ts'
 import { quietBeforeRepairMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { below, fraction, type Random, sample } from '../tools/random.ts'
-import { type Address, addressText, type Instant, later, type Life } from '../types.ts'
+import {
+  type Address,
+  addressText,
+  type Claim,
+  type Instant,
+  later,
+  type Life,
+  sameAddress,
+  type Update,
+} from '../types.ts'
 
 /** Request timeouts between the rounds of a member without peers. */
 const ALONE_TIMEOUTS = 10
@@ -58,6 +67,20 @@ interface JoinState {
   readonly eagerSince: Instant | undefined
 }
 
+interface Replier {
+  readonly seed: Address
+  readonly life: Life
+  /** When the round of its reply began. */
+  readonly repliedAt: Instant
+  /** From its own list. An observer has none. */
+  claim: Claim | undefined
+}
+
+/** A member that has replied at a seed address, advertises another one, and is not listed. */
+export interface UnlistedSeed extends Pick<Replier, 'seed' | 'repliedAt'> {
+  readonly claim: Claim
+}
+
 interface Silence {
   readonly since: Instant
   readonly retryAt: Instant
@@ -78,7 +101,7 @@ export class SeedRounds {
   /** The name that advertises a seed address, or has replied there. Key: address text. Bound: {@link WATCHED_LIMIT}. */
   readonly #occupants = new Map<string, string>()
   /** The member that has last replied at a seed address. Key: address text. Bound: the addresses. */
-  readonly #repliers = new Map<string, Life>()
+  readonly #repliers = new Map<string, Replier>()
   #hadLostSeed = false
   #hasFailedProbe = false
   /** How many seeds that are members this round contacts. */
@@ -121,9 +144,19 @@ export class SeedRounds {
 
   /** The seed addresses at which a peer has replied that advertises another one, such as its address in the other family. */
   get aliases(): readonly string[] {
-    return [...this.#repliers].flatMap(([key, life]) => {
+    return [...this.#repliers].flatMap(([key, { life }]) => {
       const { verdict, shown } = this.#parts.members.member(life) ?? {}
       return verdict === 'alive' && shown !== undefined && addressText(shown.address) !== key ? key : []
+    })
+  }
+
+  /** A name that is listed with another instance is a name conflict, and a member that has left may reply for a while. */
+  get unlisted(): readonly UnlistedSeed[] {
+    return [...this.#repliers.values()].flatMap(({ seed, life, repliedAt, claim: sent }) => {
+      const entry = this.#parts.members.get(life.name)
+      const claim = entry?.claim.instance === life.instance ? entry.claim : sent
+      if (claim === undefined || claim.state === 'left' || entry?.isListed === true) return []
+      return sameAddress(claim.address, seed) ? [] : { seed, claim, repliedAt }
     })
   }
 
@@ -192,10 +225,21 @@ export class SeedRounds {
     const key = addressText(address)
     const name = sender?.name
     if (this.#addresses.has(key)) this.#replied.add(key)
-    if (this.#addresses.has(key) && sender !== undefined) this.#repliers.set(key, sender)
+    if (this.#addresses.has(key) && sender !== undefined) {
+      const known = this.#repliers.get(key)
+      const claim = known?.life.instance === sender.instance ? known.claim : undefined
+      this.#repliers.set(key, { seed: address, life: sender, repliedAt: this.#beganAt, claim })
+    }
     if (name === undefined) this.#occupants.delete(key)
     else if (this.#addresses.has(key) && this.#addresses.size <= WATCHED_LIMIT) this.#occupants.set(key, name)
     if (!this.#hasLostSeed()) this.#silence = undefined
+  }
+
+  /** The member at that address has sent these records of its list. */
+  onList(address: Address, updates: readonly Update[]): void {
+    const replier = this.#repliers.get(addressText(address))
+    if (replier === undefined) return
+    replier.claim = updates.find(({ claim }) => claim.instance === replier.life.instance)?.claim ?? replier.claim
   }
 
   onJoined(now: Instant): void {

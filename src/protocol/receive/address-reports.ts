@@ -2,10 +2,14 @@
 import type { Detector } from '../detection/detector.ts'
 import type { Reach } from '../detection/reach.ts'
 import type { MemberRules } from '../members/rules.ts'
-import type { MemberTable } from '../members/table.ts'
+import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
-import { type Address, type Instant, type Life, type Message, type Nonce, sameAddress } from '../types.ts'
+import { type Address, type Claim, type Instant, type Life, type Message, type Nonce, sameAddress } from '../types.ts'
 import type { AckMessage } from './responder.ts'
+
+/** A peer that acks so often and so long that it does not reach this member is not merely behind with its validations. */
+const UNREACHED_ACKS = 3
+const UNREACHED_MS = 30_000
 
 export interface AddressReportsParts {
   readonly members: MemberTable
@@ -19,6 +23,8 @@ export class AddressReports {
   readonly #parts: AddressReportsParts
   /** The latest hello that was sent to another address than the advertised one. */
   #helloElsewhere: Nonce | undefined
+  /** The peers whose latest acks all have `unreached`. Bound: the member table. */
+  readonly #unreachedBy = new WeakMap<Entry, { readonly since: Instant; acks: number }>()
 
   constructor(parts: AddressReportsParts) {
     this.#parts = parts
@@ -44,6 +50,19 @@ export class AddressReports {
     reach.acknowledged(unreached === true, now)
     this.#onSeenAt(seen, now, unreached ? (members.member(sender)?.shown?.address ?? from) : undefined)
     this.#onReply(seen, now)
+    const peer = members.member(sender)
+    if (peer !== undefined && unreached === true) this.#onUnreachedBy(peer, now)
+    else if (peer !== undefined) this.#unreachedBy.delete(peer)
+  }
+
+  /** The members of one machine reach each other behind its firewall, and so all count as joined (V5). */
+  #onUnreachedBy(peer: Entry, now: Instant): void {
+    const { reach, memberRules, detector, outbox } = this.#parts
+    const run = this.#unreachedBy.get(peer) ?? { since: now, acks: 0 }
+    this.#unreachedBy.set(peer, run)
+    if (++run.acks < UNREACHED_ACKS || now - run.since < UNREACHED_MS) return
+    if (reach.works(now) && !memberRules.observes && detector.conflict.hasName)
+      outbox.tell({ type: 'unreached-by', peer: peer.shown as Claim })
   }
 
   #onReply(seen: Address | undefined, now: Instant): void {

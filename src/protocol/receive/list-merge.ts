@@ -36,6 +36,7 @@ export function mergeList(
   const isRepair = occasion === 'repair'
   const pushes = isRepair && !greetings.isBack(now) && !introductions.isActive
   const isNewSource = memberAt(source, parts) === undefined
+  greetings.seeds.onList(source.address, updates)
   mergeRecords(parts, updates, source, { isRepair, pushes }, now)
   // A peer that has not acked its introduction may have just left. If so, the source replies with the tombstone.
   const pushed = pushes ? lacking : lacking.filter(({ claim }) => introductions.awaits(claim))

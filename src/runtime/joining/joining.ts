@@ -7,14 +7,21 @@
  * | start-wait.ts      | decides when `start()` stops waiting              |
  * | balancer-search.ts | looks behind a seed that has led to this member   |
  * | island-watch.ts    | warns if half of the named hosts never reply      |
+ * | unlisted-seeds.ts  | warns if a seed replies, and stays unlisted       |
+ * | late-report.ts     | warns if a member has not joined in two minutes   |
+ * | join-failure.ts    | explains why it has not joined                    |
  * | seed-report.ts     | words the warnings and errors about the seeds     |
  */
 import { seedlessObserverWarning } from '../../deprecated.ts'
+import type { Address } from '../../protocol/types.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeEvent, SeedsReply } from '../port.ts'
 import type { SeedSample } from '../seed-sample.ts'
 import { BalancerSearch } from './balancer-search.ts'
+import { LateReport } from './late-report.ts'
+import type { SeedFinding } from './seed-report.ts'
 import { SeedSet, type SeedSetParts } from './seed-set.ts'
+import type { SilentSeeds } from './silent-seeds.ts'
 import { StartWait, type StartWaitParts } from './start-wait.ts'
 
 interface JoiningParts
@@ -33,6 +40,8 @@ export class Joining {
   #wasJoined: boolean
   #endpoint: Endpoint | undefined
   #wait: StartWait | undefined
+  /** Until the member has first joined, or that is reported. */
+  #lateReport: LateReport | undefined
   #onSeeds: ((reply: SeedsReply) => void) | undefined
 
   constructor(parts: JoiningParts) {
@@ -58,7 +67,7 @@ export class Joining {
   }
 
   /** Defined while `start()` waits. */
-  get wait(): Pick<StartWait, 'startTimeout' | 'stopTimeout' | 'note' | 'onExcluded'> | undefined {
+  get wait(): Pick<StartWait, 'startTimeout' | 'stopTimeout'> | undefined {
     return this.#wait
   }
 
@@ -79,6 +88,7 @@ export class Joining {
   stop(): void {
     this.#endWait()
     this.#balancerSearch.cancel()
+    this.#lateReport = undefined
   }
 
   /** The socket is bound: starts the engine. */
@@ -86,10 +96,27 @@ export class Joining {
     const { options, warnings } = this.#parts
     this.#endpoint = endpoint
     if (options.observe && !this.seeds.isGiven) warnings.warn({ kind: 'no-seed' }, seedlessObserverWarning)
+    this.#lateReport = new LateReport({ ...this.#parts, seeds: this.seeds }, endpoint)
     this.#wait?.onBound(endpoint)
     this.seeds.onBound(endpoint)
     this.#startEngine(endpoint)
     this.#wait?.onEngineStarted(endpoint)
+  }
+
+  /** Begins a seed round. */
+  onRoundDue(endpoint: Endpoint): void {
+    if (this.#lateReport?.review() === true) this.#lateReport = undefined
+    this.seeds.lookUp(endpoint)
+  }
+
+  /** Records why an address is silent, in case it is a seed and the join fails. */
+  note(address: Address, finding: SeedFinding): void {
+    for (const silentSeeds of this.#silentSeeds) silentSeeds.note(address, finding)
+  }
+
+  /** The option `allow` has dropped a datagram. */
+  onExcluded(from: Address): void {
+    for (const silentSeeds of this.#silentSeeds) silentSeeds.excluded = from
   }
 
   /** The engine's join is complete. */
@@ -101,6 +128,7 @@ export class Joining {
   /** No engine event marks every change of {@link Joining.joined}, so it is compared after each input. */
   afterInput(endpoint: Endpoint): void {
     this.#balancerSearch.review(endpoint)
+    if (this.#lateReport !== undefined && this.joined) this.#lateReport = undefined
     if (this.joined === this.#wasJoined) return
     // Whoever waits for it acts on the list next.
     if (this.#wait !== undefined || endpoint.engine.hasOnlyWithheldPeers) return
@@ -112,6 +140,10 @@ export class Joining {
   onSeeds(reply: SeedsReply): void {
     this.#parts.surroundings.handedOver()
     this.#onSeeds?.(reply)
+  }
+
+  get #silentSeeds(): readonly SilentSeeds[] {
+    return [this.#wait?.silentSeeds, this.#lateReport?.silentSeeds].filter((each) => each !== undefined)
   }
 
   #startEngine({ engine, driver }: Endpoint): void {

@@ -30,8 +30,10 @@ export type SeedOutcome = { readonly type: SeedStatus | 'unbound' | 'other-famil
 
 export type OutcomeOf = (address: Address) => SeedOutcome
 
-/** How the wait of `start()` has ended without a list. */
-export type WaitEnding = { readonly type: 'continued' } | { readonly type: 'failed'; readonly afterMs: number }
+/** How the wait for a list has ended. `overdue` is that of the later report, and the others are those of `start()`. */
+export type WaitEnding =
+  | { readonly type: 'continued' }
+  | { readonly type: 'failed' | 'overdue'; readonly afterMs: number }
 
 export interface SeedResult {
   readonly seed: Seed
@@ -217,6 +219,18 @@ export function islandWarning(hosts: readonly string[], members: number, forMs: 
   )
 }
 
+/** `isAllowed`: by this member's option `allow`. */
+export function unlistedSeedWarning(seed: Address, { name, address }: Claim, isAllowed: boolean): RollcallError {
+  const remedy = isAllowed
+    ? 'Behind NAT or published ports, set advertise.host and advertise.port on every member. Otherwise check that UDP passes to that address'
+    : "This member's own option allow excludes that address; add it there"
+  return new RollcallError(
+    'ROLLCALL_ADDRESS',
+    `the cluster is split: ${JSON.stringify(name)} keeps replying at the seed ${addressText(seed)}, but is not listed, because it ` +
+      `does not reply at ${addressText(address)}, which it advertises. ${remedy}`,
+  )
+}
+
 function isUnexpectedlyLoopback({ seed, addresses = [] }: SeedResult): boolean {
   const isMeant = isLiteral(seed.host) || /(?:^|\.)localhost\.?$/i.test(seed.host)
   return !isMeant && addresses.some(({ host }) => isLoopback(host))
@@ -250,6 +264,8 @@ export function noListError(ending: WaitEnding, lines: readonly string[], audien
 
 function noListText(ending: WaitEnding, { isCommand }: Audience): string {
   if (ending.type === 'failed') return `no seed sent its member list within ${ending.afterMs} ms`
+  if (ending.type === 'overdue')
+    return `this member has still not joined after ${Math.round(ending.afterMs / 1000)} s, and keeps trying. The present state of its seeds is`
   return isCommand
     ? 'no member has sent its list'
     : 'no seed has sent its member list yet, and this member keeps trying'

@@ -12,6 +12,7 @@ import { IslandWatch } from './island-watch.ts'
 import { type Sampler, SeedLookUps } from './seed-lookups.ts'
 import { PortFallback } from './seed-port.ts'
 import { aloneWarning, type OutcomeOf, sharedText } from './seed-report.ts'
+import { UnlistedSeeds } from './unlisted-seeds.ts'
 
 /** After so long without a peer, the result of a seeds function is reused for this share of that time. */
 const BACKOFF_AFTER_MS = 30_000
@@ -44,6 +45,7 @@ export class SeedSet {
   readonly #parts: SeedSetParts
   readonly #lookUps: SeedLookUps
   readonly #islandWatch: IslandWatch
+  readonly #unlistedSeeds: UnlistedSeeds
   readonly #hasConfiguredSeeds: boolean
   /** Bound: one for each option that supplies seeds. */
   readonly #sources: AddressSource[] = []
@@ -63,6 +65,7 @@ export class SeedSet {
     this.isGiven = this.#hasConfiguredSeeds || discover !== undefined || seedsFile !== undefined
     this.#lookUps = new SeedLookUps(parts.surroundings, source, parts.onChange, parts.lifetime)
     this.#islandWatch = new IslandWatch({ ...parts, lookUps: this.#lookUps })
+    this.#unlistedSeeds = new UnlistedSeeds(parts)
   }
 
   /** The seeds function has been called, and has not answered yet. */
@@ -134,6 +137,7 @@ export class SeedSet {
   lookUp(endpoint: Endpoint): void {
     const members = endpoint.engine.memberAddresses
     this.#islandWatch.review(endpoint, members)
+    this.#unlistedSeeds.review(endpoint)
     this.#skipped = new Set(this.#portFallback?.skipped(this.#round++, members).map(addressText))
     this.#lookUps.lookUpAll(this.#backoffMs(endpoint), members)
     for (const source of this.#sources) source.lookUp()

@@ -1,4 +1,4 @@
-/** Finds out why seeds do not reply while `start()` waits. Only connected sockets see ICMP port unreachable. */
+/** Finds out why seeds do not reply while a member joins. Only connected sockets see ICMP port unreachable. */
 import { type Address, addressText, sameAddress } from '../../protocol/types.ts'
 import { CONNECTED_SENDS_LIMIT } from '../../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
@@ -9,6 +9,8 @@ import type { SeedSet } from './seed-set.ts'
 const REFUSALS_PROVE = 2
 
 export class SilentSeeds {
+  /** The latest sender that `allow` has dropped. A seed may reply from another address than it was contacted at. */
+  excluded: Address | undefined
   readonly #seeds: SeedSet
   readonly #endpoint: Endpoint
   readonly #observes: boolean

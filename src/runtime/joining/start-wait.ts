@@ -9,16 +9,8 @@ import type { RuntimeOptions } from '../port.ts'
 import { stallTimer } from '../stall-timer.ts'
 import type { Warnings } from '../warnings.ts'
 import type { BalancerSearch } from './balancer-search.ts'
-import {
-  excludedText,
-  noListError,
-  type OutcomeOf,
-  type SeedFinding,
-  unreachableSeedError,
-  unsettledNameError,
-  type WaitEnding,
-  whyHint,
-} from './seed-report.ts'
+import { isUnreached, joinFailure } from './join-failure.ts'
+import { noListError, type WaitEnding } from './seed-report.ts'
 import type { SeedRound, SeedSet } from './seed-set.ts'
 import { SilentSeeds } from './silent-seeds.ts'
 
@@ -61,8 +53,6 @@ export class StartWait {
    * address than it advertises, it would be listed only after `start()` has resolved.
    */
   #defersIpv6 = true
-  /** The latest sender that `allow` has dropped. */
-  #excluded: Address | undefined
   #checks = 0
   #retries = 0
 
@@ -105,14 +95,9 @@ export class StartWait {
     this.#checkLater(endpoint)
   }
 
-  /** Records why an address is silent, in case it is a seed and the join fails. */
-  note(address: Address, finding: SeedFinding): void {
-    this.#silentSeeds?.note(address, finding)
-  }
-
-  /** A seed may reply from another address than it was contacted at. */
-  onExcluded(from: Address): void {
-    this.#excluded = from
+  /** Undefined before the socket is bound. */
+  get silentSeeds(): SilentSeeds | undefined {
+    return this.#silentSeeds
   }
 
   /** Those of the seeds that may be contacted yet. */
@@ -185,32 +170,17 @@ export class StartWait {
     const { continueAlone, isJoined, warnings, finish } = this.#parts
     continueAlone(this.#endpoint)
     // Peers may have found this member meanwhile, as they do when all its other seeds are gone.
-    if (!isJoined())
-      warnings.warn({ kind: this.#isUnreached ? 'unreached' : 'no-seed' }, () => this.#notJoined({ type: 'continued' }))
+    const kind = isUnreached(this.#parts, this.#endpoint) ? 'unreached' : 'no-seed'
+    if (!isJoined()) warnings.warn({ kind }, () => this.#notJoined({ type: 'continued' }))
     finish(isJoined())
   }
 
-  /** It has a list, so what keeps it from joining is that peers cannot reach it. */
-  get #isUnreached(): boolean {
-    return this.#endpoint?.engine.join.isSettled === true && !this.#parts.options.observe
-  }
-
   #notJoined(ending: WaitEnding): RollcallError {
-    const { seeds, options, surroundings } = this.#parts
-    const endpoint = this.#endpoint
-    const outcome: OutcomeOf = (address) => this.#silentSeeds?.outcome(address) ?? { type: 'unbound' }
-    if (endpoint === undefined) return noListError(ending, seeds.report(outcome, endpoint), surroundings)
-    const { engine, transport, addressChoice, allow } = endpoint
-    const { unreachableSeed, nameHolder } = engine.join
-    if (nameHolder !== undefined) return unsettledNameError(nameHolder)
-    if (unreachableSeed !== undefined)
-      return unreachableSeedError(unreachableSeed, allow?.holds(unreachableSeed.address.host) !== false)
-    if (this.#isUnreached) return addressChoice.unreachedError(engine.self.address)
-    const hint = options.observe
-      ? []
-      : whyHint(engine.self.address, transport.bound, seeds.addresses(endpoint), outcome)
-    const excluded = this.#excluded === undefined || seeds.has(this.#excluded) ? [] : [excludedText(this.#excluded)]
-    return noListError(ending, [...seeds.report(outcome, endpoint), ...excluded, ...hint], surroundings)
+    const { seeds, surroundings } = this.#parts
+    if (this.#endpoint !== undefined && this.#silentSeeds !== undefined)
+      return joinFailure(this.#parts, this.#endpoint, this.#silentSeeds, ending)
+    const lines = seeds.report(() => ({ type: 'unbound' }), undefined)
+    return noListError(ending, lines, surroundings)
   }
 
   #inTurn(action: () => void): void {
