@@ -8,7 +8,7 @@ import type { Severity } from './log-line.ts'
 import { applicationLanes } from './lanes.ts'
 import type { Band, Picture, Samples, Seen } from './picture.ts'
 import { momentText } from '../scenario/sentences.ts'
-import { axisBreak, cutTo, headingWidth, rowLabel, short, text, textWidth } from './svg.ts'
+import { axisBreak, cutTo, headingWidth, labelBoxes, rowLabel, short, text, textWidth } from './svg.ts'
 import { durationText, hostsText } from './words.ts'
 
 /** A row of the drawing, for whoever points at it. */
@@ -105,11 +105,14 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   }
   out.push(...texts.map(({ y, words, kind }) => (kind === 'head' ? text(left, y, words, 'head') : rowLabel(left - 7, y, words, kind))))
   out.push(...delays(picture, samples, rows, x))
-  for (const { from, to } of scale.stretches.filter(({ isCut }) => isCut)) {
+  const lower = [application.svg, words.svg, axis(picture, across, width, bottom + 2)]
+  const cuts = scale.stretches.filter(({ isCut }) => isCut)
+  const labels = cuts.length === 0 ? [] : labelBoxes([...out, ...lower].join(''))
+  for (const { from, to } of cuts) {
     // Not a fill, which would look like a state of the members.
-    out.push(axisBreak(across((from + to) / 2), top, bottom))
+    out.push(axisBreak(across((from + to) / 2), top, bottom, labels))
   }
-  out.push(application.svg, words.svg, axis(picture, across, width, bottom + 2))
+  out.push(...lower)
   if (isAlone) return { svg: out.join(''), width, height: foot + 4, left, rows, marksRemovals }
 
   /** A line in steps, from 0 at the bottom to 1 at the top. */

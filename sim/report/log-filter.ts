@@ -19,19 +19,25 @@ export function filterLog(document: { getElementById(id: string): Element | null
     document.getElementById(`${listId}-${name}`),
   )
   if (!list || !host || !text || !count || !all) return
-  const rows = [...list.children].map((row) => ({ row, content: row.textContent.toLowerCase() }))
+  // A row without a host, such as a fault between two queries, is no entry of the list.
+  const rows = [...list.children].map((row) => ({
+    row,
+    content: row.textContent.toLowerCase(),
+    isEntry: row.dataset.host !== undefined,
+  }))
+  const entries = rows.filter(({ isEntry }) => isEntry).length
   // Laying out all rows of a full log takes seconds.
   const FIRST_SHOWN = 1000
   const apply = (most: number): void => {
     const wanted = text.value.toLowerCase()
     let matches = 0
-    for (const { row, content } of rows.toReversed()) {
+    for (const { row, content, isEntry } of rows.toReversed()) {
       const isOtherHost = host.value !== '' && host.value !== (row.dataset.host ?? host.value)
       const isMatch = !isOtherHost && !(problems?.checked && row.className === '') && content.includes(wanted)
-      if (isMatch) matches++
+      if (isMatch && isEntry) matches++
       row.hidden = !isMatch || matches > most
     }
-    count.textContent = `${Math.min(matches, most)} of ${rows.length} shown`
+    count.textContent = `${Math.min(matches, most)} of ${entries} shown`
     all.hidden = matches <= most
     list.hidden = false
     // A failure is at the end.

@@ -34,10 +34,42 @@ export function rowLabel(x: number, y: number, words: string, name: string = 'na
   return text(x, y, fitted(words), name, 'end', words)
 }
 
-/** Two zigzag lines, the usual sign for a break in an axis. */
-export function axisBreak(x: number, top: number, bottom: number): string {
-  const zigzag = 'l4 5-4 5'.repeat(Math.ceil((bottom - top) / 10))
-  return `<path class="cut" d="M${short(x - 4)} ${top}${zigzag}M${short(x)} ${top}${zigzag}"/>`
+export interface Box {
+  readonly left: number
+  readonly right: number
+  readonly top: number
+  readonly bottom: number
+}
+
+const LABEL = /<text x="(.*?)" y="(.*?)" class="(.*?)"(?: text-anchor="(\w+)")?>([^<]*)/g
+/** How far a label reaches above and below its baseline. */
+const ASCENT = 12
+const DESCENT = 4
+
+/** The room of each label that {@link text} has put into a drawing. */
+export function labelBoxes(svg: string): readonly Box[] {
+  return [...svg.matchAll(LABEL)].map(([, x, y, name = '', anchor, content = '']) => {
+    const words = content.replaceAll(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)))
+    const width = /head|alarm/.test(name) ? headingWidth(words) : textWidth(words)
+    const left = Number(x) - (anchor === 'end' ? width : anchor === 'middle' ? width / 2 : 0)
+    return { left, right: left + width, top: Number(y) - ASCENT, bottom: Number(y) + DESCENT }
+  })
+}
+
+const TOOTH = { path: 'l4 5-4 5', width: 4, height: 10 }
+
+/** Two zigzag lines, the usual sign for a break in an axis. They leave a gap for each label. */
+export function axisBreak(x: number, top: number, bottom: number, labels: readonly Box[] = []): string {
+  const near = labels.filter(({ left, right }) => left <= x + TOOTH.width + 1 && right >= x - TOOTH.width - 1)
+  const isFree = (y: number): boolean => near.every((label) => y + TOOTH.height <= label.top || y >= label.bottom)
+  let path = ''
+  for (let y = top; y < bottom; y += TOOTH.height) {
+    const start = short(y)
+    let zigzag = ''
+    for (; y < bottom && isFree(y); y += TOOTH.height) zigzag += TOOTH.path
+    if (zigzag !== '') path += `M${short(x - TOOTH.width)} ${start}${zigzag}M${short(x)} ${start}${zigzag}`
+  }
+  return `<path class="cut" d="${path}"/>`
 }
 
 /** With at most one decimal: a drawing has thousands of numbers. */

@@ -363,10 +363,40 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       Object.assign(document.querySelector('#queries-${name}'), { value: '${value}' }).dispatchEvent(new Event('${event}'))
       return document.querySelector('#queries-lines').innerText.match(/(?<=ms  ).*/g)
     })()`)
+    const counts = () => chromium.evaluate(`[...document.querySelectorAll('#queries summary, #queries-count')].map((one) => one.textContent)`)
+    expect(await counts()).toEqual(['Commands and queries: 3', '3 of 3 shown'])
     expect(await filter('host', 1, 'change')).toEqual(['m1 to db: GET <m1> -> OK', '-- crash m0', 'm1 to db: SET a 1 -> OK'])
+    expect(await counts()).toEqual(['Commands and queries: 3', '2 of 3 shown'])
     expect(await filter('text', 'get', 'input')).toEqual(['m1 to db: GET <m1> -> OK'])
     await chromium.evaluate(`document.querySelector('#queries-lines > :not([hidden])').click()`)
     expect(await shownMs()).toBe(1370)
+  })
+
+  it.each([1280, 760, 400])('crosses no label with the mark for compressed time, %i px wide', async (width) => {
+    const service = ({ cluster, log }) => {
+      cluster.lease('the nightly billing of all customers', { voters: ['m0', 'm1', 'm2'] })
+      cluster.on('leave', () => log('a line that is long enough to reach across the mark & beyond it '.repeat(3)))
+    }
+    await using sim = new Simulation({ seed: 1, members: 4, warm: true, service })
+    await sim.run(3170)
+    sim.crash('m3')
+    await sim.run(313_000)
+    await show(sim, { width, scheme: 'light' })
+    const { marked, inLine, crossed } = await chromium.evaluate<{ marked: number; inLine: string[]; crossed: string[] }>(`{
+      const plot = [...document.querySelectorAll('.plot')].find((one) => one.offsetHeight > 0)
+      const points = [...plot.querySelectorAll('.cut')].flatMap((path) => Array.from({ length: path.getTotalLength() }, (_, at) => path.getPointAtLength(at)))
+      const labels = (test) => [...plot.querySelectorAll('text')].filter((label) => points.some(test(label.getBBox()))).map((label) => label.textContent)
+      const isBetween = (value, from, length) => value >= from && value <= from + length
+      ;({
+        marked: points.length,
+        inLine: labels((box) => ({ x }) => isBetween(x, box.x, box.width)),
+        crossed: labels((box) => ({ x, y }) => isBetween(x, box.x, box.width) && isBetween(y, box.y, box.height)),
+      })
+    }`)
+    expect(marked).toBeGreaterThan(100)
+    // Apart from the one on the axis, which is below the mark.
+    expect(inLine.filter((label) => !label.startsWith('…'))).not.toEqual([])
+    expect(crossed).toEqual([])
   })
 
   it('of 50 members and ten minutes takes less than 1 MB', { timeout: 600_000 }, async () => {
