@@ -5,9 +5,9 @@
  * Functions are replaced once, before the application is loaded: modules that keep a reference to one then keep the replacement.
  */
 import type { Timer } from '../../src/surroundings.ts'
+import { sharedByCopies } from '../service/copies.ts'
 import { warnUnpatched } from '../service/guard/warn.ts'
 import type { NodeHost } from '../service/node.ts'
-import { mainProcess } from '../service/main-process.ts'
 import { inThisContext, presentOwner } from '../service/owner.ts'
 
 /** How many processes there were so far, in all simulations. */
@@ -130,10 +130,7 @@ export function replace(holder: object, name: string | symbol, by: (original: Ca
   installPatch(holder, name, value)
 }
 
-const PATCHES = Symbol.for('rollcall.patches')
-/** Shared by all copies of the simulator, of which a Jest process has several. */
-const patches: WeakSet<object> = Reflect.get(mainProcess, PATCHES) ?? new WeakSet()
-Object.defineProperty(mainProcess, PATCHES, { value: patches })
+const patches = sharedByCopies('patches', () => new WeakSet<object>())
 
 /** Whether the simulator has installed this function. */
 export function isPatch(value: object): boolean {

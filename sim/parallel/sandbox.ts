@@ -6,36 +6,32 @@ import { runInThisContext } from 'node:vm'
 import { isError } from '../../src/input/realm.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { PropertyError } from '../search/error.ts'
-import { testActivity } from '../service/activity.ts'
 import { mainProcess } from '../service/main-process.ts'
+import { untilTestFileEnds } from '../service/test-file.ts'
+import { claimUncaught } from '../service/uncaught.ts'
+import { shareEnvironment } from './shared-environment.ts'
 
 export const IS_SANDBOXED: boolean = runInThisContext('globalThis') !== globalThis
 
-/** Calls `use` with the exports of that copy of `rollcall/sim`. It sees the test's environment, and its errors get the test's classes. */
-export async function outsideSandbox<Exports, Result>(use: (exports: Exports) => Promise<Result>): Promise<Result> {
+/**
+ * Calls `use` with the exports of that copy of `rollcall/sim`, and a signal for the end of the test file. The copy sees the test's
+ * environment, and its errors get the test's classes.
+ */
+export function outsideSandbox<Exports, Result>(
+  use: (exports: Exports, fileEnd: AbortSignal) => Promise<Result>,
+): Promise<Result> {
   const require = mainProcess.getBuiltinModule('node:module').createRequire(import.meta.url)
-  using _environment = shareEnvironment()
-  try {
-    return await use(require('rollcall/sim') as Exports)
-  } catch (error) {
-    const type = [PropertyError, SimulationError].find(({ name }) => isError(error) && error.name === name)
-    throw type === undefined ? error : Object.setPrototypeOf(error, type.prototype)
-  } finally {
-    testActivity.emit('resume')
-  }
-}
-
-/** The sandbox's `process.env` is a copy. */
-function shareEnvironment(): Disposable {
-  const real = mainProcess.env
-  const changed = Object.keys({ ...real, ...process.env }).filter((name) => real[name] !== process.env[name])
-  const copyFrom = (source: NodeJS.ProcessEnv): void => {
-    for (const name of changed) {
-      if (source[name] === undefined) delete real[name]
-      else real[name] = source[name]
+  return untilTestFileEnds(async (ended) => {
+    const fileEnd = new AbortController()
+    void ended.then(() => fileEnd.abort())
+    const stops = [shareEnvironment(), claimUncaught()]
+    try {
+      return await use(require('rollcall/sim') as Exports, fileEnd.signal)
+    } catch (error) {
+      const type = [PropertyError, SimulationError].find(({ name }) => isError(error) && error.name === name)
+      throw type === undefined ? error : Object.setPrototypeOf(error, type.prototype)
+    } finally {
+      for (const stop of stops) stop()
     }
-  }
-  const before = { ...real }
-  copyFrom(process.env)
-  return { [Symbol.dispose]: () => copyFrom(before) }
+  })
 }

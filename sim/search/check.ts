@@ -13,6 +13,7 @@ import { replayScenario } from '../play/play.ts'
 import { realClock } from '../play/progress.ts'
 import { announceRerun } from '../play/reruns.ts'
 import { hasFailed, type Run } from '../play/run.ts'
+import { untilTestFileEnds } from '../service/test-file.ts'
 import { printLine } from '../simulation/live-output.ts'
 import { examine } from './examine.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
@@ -37,13 +38,21 @@ import { Timekeeper } from './timekeeper.ts'
 import { Trials } from './trials.ts'
 
 /** Searches, or replays. Without examiners, every run is made in this thread. They have ended when the promise settles. */
-export async function runProperty<S, M>(
+export function runProperty<S, M>(
   property: Property<S, M>,
   examiners: readonly Examiner[] = [],
 ): Promise<PropertyCoverage> {
-  using time = new Timekeeper<S, M>(property.timeLimitMs, property.signal)
-  const options = time.watching(propertyRunOptions(property))
-  const check = { property, options, time, coverage: new Coverage(property) }
+  return untilTestFileEnds(async (ended) => {
+    using time = new Timekeeper<S, M>(property.timeLimitMs, property.signal)
+    const options = time.watching(propertyRunOptions(property))
+    const check = { property, options, time, coverage: new Coverage(property) }
+    await Promise.race([searchOrReplay(check, examiners), ended])
+    return check.coverage
+  })
+}
+
+async function searchOrReplay<S, M>(check: PropertyCheck<S, M>, examiners: readonly Examiner[]): Promise<void> {
+  const { property } = check
   try {
     if (property.replay === undefined) await search(check, examiners)
     else await replay(check, await loadScenario(property.replay))
@@ -52,7 +61,6 @@ export async function runProperty<S, M>(
     warn(changedPayloadLines(check.coverage.exercised.changedPayload))
     throw error
   }
-  return check.coverage
 }
 
 async function search<S, M>(check: PropertyCheck<S, M>, examiners: readonly Examiner[]): Promise<void> {

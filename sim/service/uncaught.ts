@@ -1,7 +1,8 @@
 /** Routes uncaught errors and unhandled rejections to the service that caused them. */
 import { writeSync } from 'node:fs'
-import { mainProcess } from './main-process.ts'
+import { errorRouter, type ErrorWatch } from './error-router.ts'
 import { type CodeOwner, presentOwner, runHandler } from './owner.ts'
+import { onTestFileEnd } from './test-file.ts'
 
 const testProcess = process
 
@@ -25,17 +26,6 @@ export function ownedMicrotask(then: () => unknown): () => unknown {
   }
 }
 
-const PROCESS_EVENTS = ['unhandledRejection', 'uncaughtException'] as const
-
-type ProcessListener = (reason: unknown, detail: unknown) => void
-
-/** Watches for uncaught errors in progress in this process. */
-let uncaughtWatches = 0
-/** The watches that asked for errors without a known owner. */
-const strays = new Set<{ readonly report: (cause: unknown) => void }>()
-/** By event: the listeners from before the first watch. */
-const replacedListeners = new Map<string, readonly ProcessListener[]>()
-
 /**
  * Reports unhandled rejections and uncaught errors to the service that caused them, until the function that it returns is called.
  * They would end a Node process, or fail the test run; those of a simulated service end the simulated run instead.
@@ -44,61 +34,30 @@ const replacedListeners = new Map<string, readonly ProcessListener[]>()
  * called with those. Such an error fails all runs in progress, because it may have broken any of them.
  */
 export function watchUncaught(stray?: (cause: unknown) => void): () => void {
-  const watch = stray === undefined ? undefined : { report: stray }
-  if (watch !== undefined) strays.add(watch)
-  if (uncaughtWatches++ === 0) {
-    for (const event of PROCESS_EVENTS) {
-      replacedListeners.set(event, mainProcess.listeners(event as 'uncaughtException') as ProcessListener[])
-      mainProcess.removeAllListeners(event)
-    }
-    mainProcess.on('unhandledRejection', rejected)
-    mainProcess.on('uncaughtException', thrown)
-  }
+  return startWatch({ ownerOf, isRunning: true, stray, testProcess })
+}
+
+/** Keeps the runs of another copy of the simulator from taking the errors that this one's services have between runs. */
+export function claimUncaught(): () => void {
+  return startWatch({ ownerOf, isRunning: false, stray: undefined, testProcess })
+}
+
+function startWatch(watch: ErrorWatch): () => void {
+  const router = errorRouter()
+  const stopListening = onTestFileEnd(() => router.close())
+  router.add(watch)
   return () => {
-    if (watch !== undefined) strays.delete(watch)
-    if (--uncaughtWatches > 0) return
-    mainProcess.off('unhandledRejection', rejected)
-    mainProcess.off('uncaughtException', thrown)
-    for (const event of PROCESS_EVENTS)
-      for (const listener of replacedListeners.get(event) ?? []) mainProcess.on(event, listener)
-    replacedListeners.clear()
+    stopListening()
+    router.remove(watch)
   }
 }
 
-/** A promise made between two runs has no recorded owner; then Node's async context may name its maker. */
-function rejected(reason: unknown, promise: Promise<unknown>): void {
-  pass('unhandledRejection', ownersOfPromises.get(promise) ?? presentOwner(), reason, promise)
-}
-
-/** The async context names the owner of an error from a tick or from a listener of an AbortSignal. For microtasks see {@link ownedMicrotask}. */
-function thrown(cause: unknown, origin: unknown): void {
-  // The kernel counts uncaught errors there.
-  if (testProcess !== mainProcess) testProcess.emit('uncaughtExceptionMonitor', cause as Error)
-  // Other rejections go to `rejected`, so this is that of the entry file. It cannot go on, and no run may report in its place.
-  if (origin === 'unhandledRejection' && presentOwner() === undefined) return passOn('uncaughtException', cause, origin)
-  pass('uncaughtException', presentOwner(), cause, origin)
-}
-
-function pass(
-  event: NodeJS.UncaughtExceptionOrigin,
-  owner: CodeOwner | undefined,
-  reason: unknown,
-  detail: unknown,
-): void {
-  if (owner !== undefined)
-    return owner.uncaught(reason, event, event === 'unhandledRejection' ? (detail as Promise<unknown>) : undefined)
-  if (strays.size > 0) {
-    for (const { report } of strays) report(reason)
-    return
-  }
-  passOn(event, reason, detail)
-}
-
-function passOn(event: NodeJS.UncaughtExceptionOrigin, reason: unknown, detail: unknown): void {
-  const listeners = replacedListeners.get(event) ?? []
-  // Nobody listened before, so the error ends the process as usual.
-  if (listeners.length === 0) throw reason
-  for (const listener of listeners) listener.call(mainProcess, reason, detail)
+/**
+ * A promise made between two runs has no recorded owner; then Node's async context may name its maker. That also names the owner of an
+ * error from a tick or from a listener of an AbortSignal. For microtasks see {@link ownedMicrotask}.
+ */
+function ownerOf(promise?: Promise<unknown>): CodeOwner | undefined {
+  return (promise && ownersOfPromises.get(promise)) ?? presentOwner()
 }
 
 const STDERR = 2

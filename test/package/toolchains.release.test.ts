@@ -116,6 +116,53 @@ describe('Test runners', () => {
   )
 })
 
+describe('Under Jest', () => {
+  /** Runs the files of test/package/jest that match, in one process. Only the tests with FAILS in their title may fail. */
+  async function failuresOf(files: string): Promise<{ failures: string[]; out: string }> {
+    const jest = { transform: {}, testRegex: files, testSequencer: './sequencer.cjs', testTimeout: LIMIT_MS }
+    const next = "import { isUnaffected } from './timeouts.mjs'\nisUnaffected()"
+    using project = projectWith({
+      'package.json': JSON.stringify({ jest }),
+      ...Object.fromEntries([2, 4, 6].map((position) => [`${position}-next.jest.mjs`, next])),
+    })
+    cpSync(join(ROOT, 'test/package/jest'), project.folder, { recursive: true })
+    const flags = ['--runInBand', '--json', '--outputFile=results.json']
+    const { code, out, errors } = await run(
+      project.folder,
+      process.execPath,
+      '--experimental-vm-modules',
+      tool('jest/bin/jest.js'),
+      ...flags,
+    )
+    expect(code, errors).toBe(1)
+    const results = JSON.parse(readFileSync(join(project.folder, 'results.json'), 'utf8'))
+    const tests = results.testResults.flatMap(({ assertionResults }) => assertionResults)
+    expect(results.numRuntimeErrorTestSuites, errors).toBe(0)
+    expect(tests.filter(({ title, status }) => title.startsWith('FAILS') !== (status === 'failed'))).toEqual([])
+    return { failures: tests.flatMap(({ failureMessages }) => failureMessages.slice(0, 1)), out }
+  }
+
+  it(
+    'simulations that overlap a search keep their errors and their isolation',
+    async () => {
+      expect(await failuresOf('overlap.jest')).toEqual({
+        failures: [expect.stringContaining('a bug between runs')],
+        out: expect.stringContaining('the search passed'),
+      })
+    },
+    LIMIT_MS,
+  )
+
+  it(
+    'a run or a search that has timed out does not affect the next file',
+    async () => {
+      const pair = [expect.stringContaining('Exceeded timeout'), expect.stringContaining('its own error')]
+      expect((await failuresOf('\\d-\\w+.jest')).failures).toEqual([...pair, ...pair, ...pair])
+    },
+    LIMIT_MS,
+  )
+})
+
 const TYPESCRIPT = {
   'base.json': '{ "compilerOptions": { "experimentalDecorators": true, "paths": { "@/*": ["./lib/*"] } } }',
   'tsconfig.json': '{ "extends": "./base", /* comment */ "compilerOptions": { "jsx": "react", "jsxFactory": "h", }, }',

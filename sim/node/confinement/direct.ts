@@ -3,9 +3,9 @@
  * the host here, or fails if the host is unknown.
  */
 import { SimulationError } from '../../kernel/errors.ts'
+import { sharedByCopies } from '../../service/copies.ts'
 import { directCaller } from '../../service/guard/caller.ts'
-import { mainProcess } from '../../service/main-process.ts'
-import { leaveVisit, ownerOf, runVisit, runWithin } from '../../service/owner.ts'
+import { leaveVisit, ownerOf, presentOwner, runVisit, runWithin } from '../../service/owner.ts'
 import { presentNode, type SimulatedNode } from '../answers.ts'
 import { isInProgram, scripts } from '../modules/scripts.ts'
 
@@ -49,20 +49,18 @@ export function boundTo(node: SimulatedNode, original: Callable, enter: Enter = 
   }
 }
 
-const ACTIVE_COPY = Symbol.for('rollcall.activeSimulator')
-const THIS_COPY = Symbol('simulator')
+/** For each copy of the simulator in this process, oldest first: whose code it is running. */
+const copies = sharedByCopies<(typeof presentOwner)[]>('owners', () => [])
+copies.push(presentOwner)
 
-/**
- * Jest loads a simulator for each test file, and Node loads one more for the property modules of them all. The patches of each stay, and
- * would take another's hosts for direct calls. So only the one in use reads the stack.
- */
-export function takeOverStackChecks(): void {
-  Object.defineProperty(mainProcess, ACTIVE_COPY, { value: THIS_COPY, configurable: true })
+/** The patches of every copy stay, and two may have loaded the same program. Neither must take the other's hosts for direct calls. */
+export function isOnHostOfAnotherCopy(): boolean {
+  return copies.findLast((ownerIn) => ownerIn !== presentOwner && ownerIn() !== undefined) !== undefined
 }
 
 /** Reads the stack, which takes microseconds. */
 export function isCalledByProgram(): boolean {
-  if (scripts.size === 0 || Reflect.get(mainProcess, ACTIVE_COPY) !== THIS_COPY) return false
+  if (scripts.size === 0 || isOnHostOfAnotherCopy()) return false
   const site = directCaller()
   return site !== undefined && isInProgram(site)
 }

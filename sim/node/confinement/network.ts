@@ -10,7 +10,14 @@ import { checked } from '../../service/guard/patch.ts'
 import { quietly } from '../../service/main-process.ts'
 import { installPatch, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { GLOBALS } from '../realms.ts'
-import { directCallError, enterHost, isCalledByProgram, isEntering, refuseDirectCall } from './direct.ts'
+import {
+  directCallError,
+  enterHost,
+  isCalledByProgram,
+  isEntering,
+  isOnHostOfAnotherCopy,
+  refuseDirectCall,
+} from './direct.ts'
 import { makerOf, UNKNOWN_HOST } from './objects.ts'
 import { expectRun } from './waiting.ts'
 
@@ -45,7 +52,7 @@ export function confineNetwork(): void {
 function confine(holder: object, name: string, api: string, fail: Fail = raise): void {
   replace(holder, name, (original, self, given) => {
     const present = presentNode()
-    if (present !== undefined && !isEntering()) return Reflect.apply(original, self, given)
+    if (present === undefined ? isOnHostOfAnotherCopy() : !isEntering()) return Reflect.apply(original, self, given)
     const node = present ?? makerOf(self) ?? (isCalledByProgram() ? UNKNOWN_HOST : undefined)
     if (node === undefined) return Reflect.apply(original, self, given)
     if (node === UNKNOWN_HOST) return fail(directCallError(api))

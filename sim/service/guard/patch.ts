@@ -1,4 +1,6 @@
 /** Replaces a property, and puts it back. */
+import { runInThisContext } from 'node:vm'
+import { sharedByCopies } from '../copies.ts'
 import type { Entry } from './caller.ts'
 
 export type Undo = () => void
@@ -6,14 +8,32 @@ export type Undo = () => void
 /** Maps the value of a property to what its reader gets. `getter` is given while an accessor is being read. */
 export type Wrap = (value: unknown, getter?: Entry) => unknown
 
+interface Layer {
+  readonly wrap: Wrap
+  /** The function or getter that it has replaced. */
+  readonly below: unknown
+}
+
+/** By the function or getter that a patch has installed. Made in the main realm, so that it keeps no test file of Jest in memory. */
+const layers = sharedByCopies('layers', () => runInThisContext('new WeakMap()') as WeakMap<object, Layer>)
+
+/** A patch cannot be undone while one of another copy of the simulator lies above it. Each run would then add a layer. */
+function isApplied(wrap: Wrap, top: unknown): boolean {
+  const layer = layers.get(top as object)
+  return layer !== undefined && (layer.wrap === wrap || isApplied(wrap, layer.below))
+}
+
 /** Wraps an own property, if there is one. It keeps its flags, and an accessor stays an accessor. */
 export function patch(holder: object, name: string, wrap: Wrap): Undo {
   const before = Object.getOwnPropertyDescriptor(holder, name)
-  if (before === undefined) return () => {}
+  const below: unknown = before?.get ?? before?.value
+  if (before === undefined || isApplied(wrap, below)) return () => {}
   function get(this: unknown): unknown {
     return wrap(before?.get?.call(this), get)
   }
   const change: PropertyDescriptor = 'value' in before ? { value: wrap(before.value) } : { get }
+  const top: unknown = change.get ?? change.value
+  if (typeof top === 'function' && top !== below) layers.set(top, { wrap, below })
   // The global object of a `vm` context, such as Jest's, resets the flags that a descriptor omits.
   Object.defineProperty(holder, name, { ...before, ...change })
   return () => {

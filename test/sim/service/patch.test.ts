@@ -18,3 +18,20 @@ it('leaves a mock that was installed over the patch', () => {
   undo()
   expect(holder.now).toBe('mock')
 })
+
+it.each([
+  ['function', { value: () => 'real', writable: true }],
+  ['getter', { get: () => () => 'real' }],
+])('wraps a %s only once for each of two copies whose runs overlap', (_, property) => {
+  const holder = Object.defineProperty({}, 'read', { ...property, configurable: true })
+  const [one, other] = ['one', 'other'].map((name) => (read) => () => `${name} ${read()}`)
+  let undoOne = patch(holder, 'read', one)
+  for (let run = 0; run < 3; run++) {
+    const undoOther = patch(holder, 'read', other)
+    undoOne()
+    undoOne = patch(holder, 'read', one)
+    expect(holder.read()).toBe('other one real')
+    undoOther()
+  }
+  expect(holder.read()).toBe('one real')
+})

@@ -1,0 +1,1 @@
+export { buggy as default } from './searches.mjs'

@@ -1,0 +1,1 @@
+export { correct as default } from './searches.mjs'

@@ -1,0 +1,1 @@
+export { endless as default } from './searches.mjs'
