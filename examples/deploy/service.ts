@@ -1,5 +1,5 @@
 /**
- * A small HTTP service whose processes know one another, for containers, Kubernetes and systemd. It needs no build: Node 22.18 and
+ * A small HTTP service whose processes know one another, for containers, Kubernetes, Nomad and systemd. It needs no build: Node 22.18 and
  * later run it as it is, with `NAME=api-1 ROLLCALL_SEEDS=10.0.3.5,10.0.3.6 ROLLCALL_KEY=... node service.ts`.
  */
 import { createServer } from 'node:http'
@@ -9,13 +9,13 @@ import { Cluster } from 'rollcall'
 // The rollcall commands read these three too, so they work wherever the service runs.
 const { ROLLCALL_CLUSTER = 'hello', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env
 const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS } = process.env // short names work too
-const { NAME, HOST, UDP_PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '7000' } = process.env
+const { NAME, HOST, UDP_PORT, ADVERTISE, ADVERTISE_PORT, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '7000' } = process.env
 const cluster = new Cluster({
   cluster: CLUSTER, // one per service and environment, since a stale DNS answer may lead to another
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
   port: UDP_PORT, // undefined: 7390
-  advertise: { host: ADVERTISE }, // the machine's address, where a container has published ports; undefined: found out
+  advertise: { host: ADVERTISE, port: ADVERTISE_PORT }, // the machine's address and published port; undefined: its own
   seeds: SEEDS,
   keys: ROLLCALL_KEY, // without one the service does not start; two while the key is changed
   metadata: { http: Number(HTTP_PORT), draining: false },

@@ -10,7 +10,7 @@ const listInstances = async () => [{ ip: '10.0.0.1' }]
 new Cluster({ seeds: '10.0.0.1, 10.0.0.2:7001' }) // members, a load balancer or a floating IP
 new Cluster({ seeds: 'shop.internal' }) // all A and AAAA records, as of a headless Kubernetes service
 new Cluster({ seeds: 'srv:_shop._udp.example.com' }) // the targets and ports of SRV records
-new Cluster({ seeds: 'srv:shop.service.consul' }) // Consul would read _udp as a tag
+new Cluster({ seeds: 'srv:shop-gossip.service.consul' }) // the service that has the UDP port; Consul would read _udp as a tag
 new Cluster({ seeds: async () => (await listInstances()).map(({ ip }) => ip) }) // a cloud API, or a file
 // #endregion
 
