@@ -1,0 +1,87 @@
+/** When the oracle lets a broken rule pass. Each excuse quotes a limit of guarantees.md, and is no wider than that limit. */
+import { isRunning, type Process, type World } from './world.ts'
+
+/** What the oracle knows of a broken rule. Rules about the whole cluster have no observer and no peer. */
+export interface Case {
+  readonly world: World
+  readonly observer: Process
+  readonly peer: Process
+  /** When a process first listed another. */
+  readonly listedAt: (observer: Process, peer: Process) => number | undefined
+}
+
+export interface Excuse<Facts = Case> {
+  /** The heading in guarantees.md. */
+  readonly guarantee: string
+  /** Words from the limit under that heading. */
+  readonly limit: string
+  readonly applies: (facts: Facts) => boolean
+}
+
+type ClusterCase = Pick<Case, 'world' | 'listedAt'>
+
+function stalledMs({ stalls }: Process): number {
+  return stalls.reduce((sum, { from, until }) => sum + until - from, 0)
+}
+
+function hasLoss({ packets, cuts, healedAt }: World): boolean {
+  return packets.lost + packets.delayed + cuts.length > 0 || healedAt !== undefined
+}
+
+/** A broken link is no outage while a third member reaches both ends throughout. */
+function wasCutOff({ world, peer, listedAt }: Case): boolean {
+  if (world.healedAt !== undefined && peer.startedAt < world.healedAt) return true
+  return world.cuts.some(({ from, to, at }) => {
+    const isBridge = (third: Process): boolean =>
+      isRunning(third) &&
+      third.stalls.length === 0 &&
+      [from, to].every((end) => (listedAt(world.processOn(end), third) ?? Infinity) < at)
+    return (peer.host === from || peer.host === to) && !world.processes.some(isBridge)
+  })
+}
+
+export const LONG_FAULT: Excuse = {
+  guarantee: 'Brief faults do not remove a member',
+  limit: 'A longer fault',
+  applies: (facts) => stalledMs(facts.peer) > facts.world.bounds.toleratedStallMs || wasCutOff(facts),
+}
+
+export const STALL_WITH_LOSS: Excuse = {
+  guarantee: 'Brief faults do not remove a member',
+  limit: 'loss about halves the stall that it survives',
+  applies: ({ world, peer }) => hasLoss(world) && stalledMs(peer) > world.bounds.toleratedStallMs / 2,
+}
+
+export const FIRST_LIST: Excuse = {
+  guarantee: 'A peer joins only after it has answered',
+  limit: "If a lone seed leaves between sending that list and the newcomer's first ping",
+  applies({ world, observer, peer }) {
+    const hasAnswered = (peer.ackedAt.get(observer.host) ?? -Infinity) >= observer.startedAt
+    // After `leave()`, a member keeps its list. A peer on it that has ended passes nothing on.
+    const isAlone = !peer.cluster.peers().some((member) => isRunning(world.processOf(member)))
+    return isAlone && !hasAnswered
+  },
+}
+
+export const DELAYED_DETECTION: Excuse = {
+  guarantee: 'Failures are detected',
+  limit: 'packet loss, stalls',
+  applies: ({ world }) => hasLoss(world) || world.processes.some(({ stalls }) => stalls.length > 0),
+}
+
+export const NEVER_MET: Excuse<ClusterCase> = {
+  guarantee: 'Lists are eventually consistent',
+  limit: 'the sides need a seed that connects them if they never met',
+  applies({ world: { running, seeds }, listedAt }) {
+    const hasMetAll = (one: Process): boolean =>
+      running.every((other) => other === one || listedAt(one, other) !== undefined)
+    return !running.some(({ host }) => seeds.includes(host)) && !running.every(hasMetAll)
+  },
+}
+
+/** A delayed packet has the key of the time when it was sent. */
+export const TWO_STEPS_BEHIND: Excuse<ClusterCase> = {
+  guarantee: 'Keys exclude outsiders and rotate without downtime',
+  limit: 'No member may fall two steps behind',
+  applies: ({ world }) => world.packets.delayed > 0,
+}
