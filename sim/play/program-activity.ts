@@ -1,12 +1,9 @@
 /** Whether the programs under test did anything that a fault could disturb, and what became of them if not. Backends do not count. */
-import { escaped } from '../../src/characters.ts'
-import type { ProcessStatus } from '../service/program.ts'
-import { brief } from '../simulation/plain-text.ts'
+import { endingText, hasLoggedError, quotedOutput } from '../simulation/last-output.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Run } from './run.ts'
 
-const MAX_OUTPUT_LENGTH = 300
-/** A process that exits within this time, and has written to stderr, is taken to have failed in its start. */
+/** A process that exits within this time, and has logged an error or written to stderr, is taken to have failed in its start. */
 const START_MS = 10_000
 
 export const PROGRAM_REMEDY: string = "Check the program's entry file and env: it inherits no environment variables."
@@ -40,10 +37,10 @@ export function programActivity<S, M>({
         sim.record.diskWriters.has(host) ||
         sim.memberOf(host)?.running === true,
     )
-  const clause = (host: string, what: string): string => `${host} ${what}${outputText(sim.process(host))}`
+  const clause = (host: string, what: string): string => `${host} ${what}${quotedOutput(sim.process(host))}`
   const exits = hosts
-    .filter((host) => hasExitedByItself(sim, host))
-    .map((host) => clause(host, `exited with code ${sim.process(host).exitCode}`))
+    .filter((host) => hasEndedUnasked(sim, host))
+    .map((host) => clause(host, endingText(sim.process(host))))
   const idle = isActive ? [] : hosts.map((host) => clause(host, 'sent no packet, wrote no file and completed no call'))
   return { isActive, exited: mostTelling(exits), idle: mostTelling(idle) }
 }
@@ -70,26 +67,15 @@ export function idleProgramLines(programs: ProgramActivity | undefined): readonl
 /** A failed start may have joined the cluster or written a log. One example is enough, since faults may have ended the others. */
 function haveGivenUp<S, M>(sim: Simulation<S, M>, hosts: readonly string[]): boolean {
   const hasFailedToStart = (host: string): boolean => {
-    const { startedMs = 0, status } = sim.processOf(host)
-    const end = sim.record.entries.findLast((entry) => entry.do === 'ended' && entry.host === host)
-    return status.stderr !== '' && (end?.atMs ?? Infinity) - startedMs < START_MS && hasExitedByItself(sim, host)
+    const { startedMs = 0, status, ended } = sim.processOf(host)
+    const hasComplained = status.stderr !== '' || hasLoggedError(status)
+    return hasComplained && (ended?.atMs ?? Infinity) - startedMs < START_MS && hasEndedUnasked(sim, host)
   }
-  return hosts.every((host) => sim.hasEnded(host)) && hosts.some(hasFailedToStart)
+  return hosts.every((host) => sim.processOf(host).ended !== undefined) && hosts.some(hasFailedToStart)
 }
 
-function hasExitedByItself<S, M>(sim: Simulation<S, M>, host: string): boolean {
-  if (sim.process(host).exitCode === undefined) return false
-  const events = sim.record.entries.flatMap((entry) => ('host' in entry && entry.host === host ? entry.do : []))
-  const ofLastProcess = events.slice(events.lastIndexOf('restart') + 1, events.lastIndexOf('ended'))
-  return !ofLastProcess.some((event) => event === 'signal' || event === 'leave' || event === 'exit')
-}
-
-/** Many loggers write their errors to stdout. */
-function outputText(status: ProcessStatus): string {
-  const stream = status.stderr.trim() === '' ? 'stdout' : 'stderr'
-  const lines = status[stream].split('\n').filter((line) => !/^\s+at /.test(line))
-  const text = lines.join(' ').replaceAll(/\s+/g, ' ').trim()
-  return text === '' ? '' : ` (${stream}: ${escaped(brief(text, MAX_OUTPUT_LENGTH))})`
+function hasEndedUnasked<S, M>(sim: Simulation<S, M>, host: string): boolean {
+  return (sim.processOf(host).ended?.reason ?? 'stopped') !== 'stopped'
 }
 
 /** The longest has output, if any has. */

@@ -54,6 +54,9 @@ const IGNORED: ReadonlySet<string> = new Set([
 ])
 const STOPPING: ReadonlySet<string> = new Set(['SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU'])
 
+/** The usual requests to stop. Others, such as SIGHUP for a reload, stop only the process that they kill. */
+export const STOP_SIGNALS: ReadonlySet<string> = new Set(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGKILL'])
+
 /** What the signal does to a Node process that has no listener for it. */
 export function defaultAction(signal: string): 'ignore' | 'stop' | 'terminate' {
   if (IGNORED.has(signal)) return 'ignore'
