@@ -2,7 +2,7 @@
 import { request, setup } from './setup.mjs'
 import assert from 'node:assert/strict'
 
-const replicas = (sim) => sim.running.filter((host) => host !== 'redis')
+const replicas = (sim) => sim.hosts.filter((host) => host !== 'redis' && !sim.process(host).stopRequested)
 const sales = (sim, host = replicas(sim)[0]) => sim.call(host, () => request('GET', '/sales'))
 
 export default {

@@ -16,7 +16,10 @@ export interface RolloutOptions<S = undefined, M = unknown, D = unknown, P = unk
    * Default: its service is up and its member has started.
    */
   readonly ready?: ((sim: Simulation<S, M, D, P, V>, host: string) => boolean | undefined) | undefined
-  /** The time from `SIGTERM` to `SIGKILL` in generated scenarios, and for a program that lingers after a `leave`. Default: 30,000. */
+  /**
+   * The time from `SIGTERM` to `SIGKILL`, unless a step has its own. Default: 30,000, which after a plain `leave` is enforced
+   * only before the final conditions.
+   */
   readonly graceMs?: number | undefined
 }
 

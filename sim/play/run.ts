@@ -19,12 +19,14 @@ export interface Run<S, M> {
   readonly calls: Calls<S, M>
   readonly timetable: Timetable
   readonly verdict: RolloutVerdict<S, M>
-  /** Whether a program that outlives its `SIGTERM` is left running. */
-  readonly sparesLingering: boolean
+  /** As in its `Ending`. */
+  readonly sparesUntilMs: number | undefined
   /** Describes a payload that is no longer as it was written. */
   readonly changedPayload: string | undefined
   /** What ended a failed run. */
   readonly error?: unknown
+  /** Whether a process crashed, only a final condition failed, or anything else did. No rerun excuses the first. */
+  readonly failedIn?: 'process' | 'finally' | 'run' | undefined
 }
 
 export type FailedRun<S, M> = Run<S, M> & { readonly report: { readonly outcome: PlayFailure } }

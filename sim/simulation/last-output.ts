@@ -54,6 +54,12 @@ export function hasLoggedError(streams: Streams): boolean {
   return isError(mainLine(streams))
 }
 
+/** Whether the last entry of one stream is an error, or has a stack. */
+export function endsWithError(text: string): boolean {
+  const lines = linesOf(text).filter((line) => !FILLER.test(line))
+  return lines.slice(lines.findLastIndex(isHeading)).some((line) => isError(line) || FRAME.test(line))
+}
+
 function isHeading(line: string): boolean {
   return /^\S/.test(line)
 }

@@ -14,7 +14,11 @@ import type { HostedService } from '../service/services.ts'
 import { keepingAlive, sharedSurroundings, unwatched } from '../service/surroundings.ts'
 import { HostMember } from './host-member.ts'
 import { HostProcess } from './host-process.ts'
+import { endsWithError } from './last-output.ts'
 import { notingSeeds } from './options.ts'
+
+/** Enough to close connections, and less than a job waits before it tries again. */
+const GIVING_UP_MS = 100
 
 export class ProgramProcess<M> extends HostProcess<M> {
   declare readonly program: ResolvedProgram
@@ -26,6 +30,7 @@ export class ProgramProcess<M> extends HostProcess<M> {
     canRaise: true,
     beforeRaise: () => this.process.runExitHooks(),
   }
+  #lastWrite: { readonly output: Output; readonly atMs: number } | undefined
 
   get cluster(): Cluster<M> {
     const cluster = this.member?.cluster ?? this.lastCreated
@@ -41,7 +46,13 @@ export class ProgramProcess<M> extends HostProcess<M> {
   }
 
   override get status(): ProcessStatus {
-    return { ...super.status, stdout: this.#stdout.text, stderr: this.#stderr.text }
+    return Object.assign(super.status, { stdout: this.#stdout.text, stderr: this.#stderr.text })
+  }
+
+  override get hasEndedAfterError(): boolean {
+    const last = this.#lastWrite
+    if (last === undefined || this.ended === undefined) return false
+    return this.ended.atMs - last.atMs < GIVING_UP_MS && endsWithError(last.output.text)
   }
 
   /** A program that does not listen to SIGTERM is treated as if it had `leaveOn`. */
@@ -58,7 +69,9 @@ export class ProgramProcess<M> extends HostProcess<M> {
 
   write(fd: 1 | 2, text: string): void {
     const output = fd === 1 ? this.#stdout : this.#stderr
-    if (!this.process.ended) output.write(text)
+    if (this.process.ended) return
+    this.#lastWrite = { output, atMs: this.process.scheduler.nowMs }
+    output.write(text)
   }
 
   override isExcused(error: unknown, isFromStart: boolean): boolean {

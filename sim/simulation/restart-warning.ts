@@ -5,9 +5,6 @@ import type { HostProcess } from './host-process.ts'
 import { endingText, lastOutput, mainLine } from './last-output.ts'
 import { brief } from './plain-text.ts'
 
-export const RESTARTS_REMEDY: string =
-  'If your orchestrator would restart it, and you accept that, give the program restarts: true.'
-
 const MAX_REASONS = 100
 const MAX_REASON_LENGTH = 300
 /** Times, addresses and IDs do not make another reason. */
