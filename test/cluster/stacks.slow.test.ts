@@ -90,7 +90,7 @@ it.each([
     ({ pool, worker }) => andThen(pool({ timeoutMs: Infinity }).run(never, { retry: true }), () => worker.close()),
   ],
   ['run() has no peer', 'NO_MEMBER', ({ pool }) => pool({ endpoint: () => undefined }).run(never)],
-  ['broadcast() cannot send its data', 'MESSAGE', ({ api }) => api.broadcast(new Date())],
+  ['broadcast() cannot send its data', 'MESSAGE', ({ api }) => api.broadcast(new Date(0))],
   ['publish() cannot send its data', 'MESSAGE', ({ api }) => api.topic('news').publish(never)],
   ['setMetadata() gets too much', 'METADATA_SIZE', ({ api }) => api.setMetadata('x'.repeat(600))],
   ['leave() gets a wrong option', 'OPTIONS', ({ api }) => api.leave({ timeoutMs: -1 })],

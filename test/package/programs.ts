@@ -213,6 +213,7 @@ export async function main(): Promise<SimulationStats> {
   await using sim = new Simulation<undefined, { zone: string }>({
     seed: 42, members: ['m0', 'm1'], network: { latencyMs: [0.2, 1], loss: 0.01 }, options: (name) => ({ metadata: { zone: name } }),
   })
+  sim.on('update', (observer, member, previous) => { const zones: string[] = [member.metadata.zone, previous.metadata.zone]; void [observer, zones] })
   sim.on('leave', (observer: string, member, reason) => { const zone: string = member.metadata.zone; void [observer, zone, reason] })
   sim.always('nobody is alone', () => sim.cluster('m0').size > 0)
   await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
