@@ -7,13 +7,13 @@ cache.on('message', ({ from, data, how, reply }) => {
 })
 await cache.start()
 
-const job = new Cluster({ name: 'job', host: '127.0.0.1', port: 0, seeds: [cache.self.address] })
-await job.start()
+const cluster = new Cluster({ name: 'job', host: '127.0.0.1', port: 0, seeds: [cache.self.address] })
+await cluster.start()
 // #region usage
-for await (const { from, data } of job.askAll('size?', { to: ({ name }) => name.startsWith('cache-') })) {
+for await (const { from, data } of cluster.askAll('size?', { to: ({ name }) => name.startsWith('cache-') })) {
   console.log(from.name, 'has', data)
 }
 // #endregion
-await job.broadcast({ flush: 'prices' })
-await job.leave()
+await cluster.broadcast({ flush: 'prices' })
+await cluster.leave()
 await cache.leave()

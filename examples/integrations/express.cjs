@@ -18,7 +18,7 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 app.locals.cluster = cluster
 
 const server = app.listen(Number(HTTP_PORT), HOST)
-server.once('listening', () => cluster.start().catch(() => {})) // `closed` reports a failure
+server.once('listening', () => cluster.start().catch(console.error)) // `closed` ends the process
 
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
