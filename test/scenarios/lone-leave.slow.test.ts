@@ -40,6 +40,24 @@ describe.each([
   })
 })
 
+it('D1 Two newcomers that have not met yet both know of the leave of their seed', async () => {
+  const options = (name) => ({ ...ordinaryOptions(name), profile: 'wan', seeds: [SEED] })
+  await using sim = new Simulation({ seed: 1, members: [SEED], network: { latencyMs: 83 }, options })
+  await sim.run(7919)
+  sim.add(NEWCOMER)
+  await sim.run(293)
+  // It is validated after the list has left for the distant newcomer, and so is not on it.
+  sim.add(OTHER)
+  sim.link(SEED, OTHER, { latencyMs: 1.3 })
+  sim.link(OTHER, SEED, { latencyMs: 1.3 })
+  const reasons = []
+  sim.on('leave', (_, __, reason) => reasons.push(reason))
+  await sim.runUntil(() => sim.cluster(NEWCOMER).state === 'running')
+  expect(sim.cluster(SEED).size).toBe(2)
+  expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+  expect(reasons).toEqual(['left', 'left'])
+})
+
 describe('D1 A lone seed whose newcomer has died before its validation', () => {
   it.each([
     { afterMs: 0, timeoutMs: 5000, withinMs: 251 },

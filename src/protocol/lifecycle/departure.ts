@@ -135,8 +135,8 @@ export class Departure {
 
   duties(now: Instant): void {
     if (this.#over) return
-    if (this.#awaitsNewcomer(now)) return this.#parts.proofs.duties(now)
-    if (this.#hasSpread()) return now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
+    if (this.#awaitsNewcomer(now)) this.#parts.proofs.duties(now)
+    if (this.#hasSpread()) return this.#awaitsNewcomer(now) || now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
     if (now >= this.#deadline) return this.#onTimeout(now)
     if (now < this.#nextAt) return
     if (this.#phase === 'introducing') this.#introduce(now)
@@ -156,14 +156,15 @@ export class Departure {
 
   earliest(now: Instant): Instant | undefined {
     if (this.#over) return undefined
-    if (this.#awaitsNewcomer(now)) return Math.min(this.#newcomerUntil, this.#parts.proofs.earliest(now) ?? Infinity) as Instant
-    return this.#hasSpread() ? this.#lingersUntil() ?? this.#nextAt : (Math.min(this.#nextAt, this.#deadline) as Instant)
+    const validateAt = this.#awaitsNewcomer(now) ? (Math.min(this.#newcomerUntil, this.#parts.proofs.earliest(now) ?? Infinity) as Instant) : undefined
+    if (this.#hasSpread()) return validateAt ?? this.#lingersUntil() ?? this.#nextAt
+    return Math.min(this.#nextAt, this.#deadline, validateAt ?? Infinity) as Instant
   }
 
-  /** A newcomer lists this member before it is validated here. Without peers, nobody else could tell it of the leave. */
+  /** A newcomer lists this member before it is validated here. With few peers, there may be no other to tell it of the leave. */
   #awaitsNewcomer(now: Instant): boolean {
     const { members, proofs } = this.#parts
-    return now < this.#newcomerUntil && members.peers.length === 0 && proofs.size > 0
+    return now < this.#newcomerUntil && members.peers.length < ACKS_WANTED && proofs.size > 0
   }
 
   /** For a silent peer that is owed messages. A pair's suspicion is short, but a busy peer extends it, so it counts as an unconfirmed one. */
