@@ -1,7 +1,7 @@
 /** When the oracle lets a broken rule pass. Each excuse quotes a limit of guarantees.md, and is no wider than that limit. */
 import { isRunning, type Process, type World } from './world.ts'
 
-/** What the oracle knows of a broken rule. Rules about the whole cluster have no observer and no peer. */
+/** What the oracle knows of a broken rule: `observer` has removed `peer`. */
 export interface Case {
   readonly world: World
   readonly observer: Process
@@ -18,6 +18,7 @@ export interface Excuse<Facts = Case> {
   readonly applies: (facts: Facts) => boolean
 }
 
+/** For a rule about the whole cluster. */
 type ClusterCase = Pick<Case, 'world' | 'listedAt'>
 
 function stalledMs({ stalls }: Process): number {
@@ -54,12 +55,13 @@ export const STALL_WITH_LOSS: Excuse = {
 
 export const FIRST_LIST: Excuse = {
   guarantee: 'A peer joins only after it has answered',
-  limit: "If a lone seed leaves between sending that list and the newcomer's first ping",
-  applies({ world, observer, peer }) {
-    const hasAnswered = (peer.ackedAt.get(observer.host) ?? -Infinity) >= observer.startedAt
-    // After `leave()`, a member keeps its list. A peer on it that has ended passes nothing on.
-    const isAlone = !peer.cluster.peers().some((member) => isRunning(world.processOf(member)))
-    return isAlone && !hasAnswered
+  limit: "If a seed leaves between sending that list and the newcomer's introduction",
+  applies({ world, observer, peer, listedAt }) {
+    const hasSentSince = (kind: string, at: number): boolean =>
+      (peer.sentAt.get(`${kind} ${observer.host}`) ?? -1) >= at
+    // A newcomer introduces itself when it lists the seed, and the seed acks that.
+    const introducedAt = listedAt(observer, peer)! + world.setUp.latencyMs[0]
+    return hasSentSince('page', observer.startedAt) && !hasSentSince('ack', introducedAt)
   },
 }
 

@@ -16,8 +16,8 @@ export interface Process {
   /** Whether its predecessor on this host had another address. */
   readonly hasMoved: boolean
   readonly stalls: { readonly from: number; readonly until: number }[]
-  /** Key: a host. When it last answered a ping from there, before any `leave()`. */
-  readonly ackedAt: Map<string, number>
+  /** When it last sent a kind of packet to a host, in the operation and before any `leave()`. Key: `ack m1`. */
+  readonly sentAt: Map<string, number>
   revision: number
   lease?: Lease
   /** When it called `leave()`. */
@@ -156,7 +156,7 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
     if (this.#duplicating !== undefined) this.sim.link(this.#duplicating.from, this.#duplicating.to, {})
     this.#duplicating = undefined
     const sender = this.processOn(from)
-    if (kind === 'ack' && isRunning(sender)) sender.ackedAt.set(to, this.now)
+    if (isRunning(sender)) sender.sentAt.set(`${kind} ${to}`, this.now)
   }
 
   /** The run is not calm before then. */
@@ -266,7 +266,7 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
   #register(host: string, hasMoved = false): void {
     const cluster = this.sim.cluster(host)
     const [number, startedAt] = [this.processes.length, this.now]
-    const process: Process = { host, number, cluster, startedAt, hasMoved, stalls: [], ackedAt: new Map(), revision: 0 }
+    const process: Process = { host, number, cluster, startedAt, hasMoved, stalls: [], sentAt: new Map(), revision: 0 }
     this.processes.push(process)
     this.emit('process', process)
     if (this.voters.length > 0) this.#compete(process)
