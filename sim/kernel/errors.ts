@@ -40,15 +40,18 @@ export type SimulationErrorCode =
 
 /** The cause of a {@link SimulationError}, and the checker that failed. */
 export interface SimulationErrorOptions extends ErrorOptions {
+  /** The name of the broken rule or invariant. Default: none. */
   readonly checker?: string | undefined
 }
 
 /** Thrown by commands; runs reject with it. The message of a failed run contains the seed, the virtual time and the last events. */
 export class SimulationError extends Error {
+  /** The kind of error. Compare this, not the message. */
   readonly code: SimulationErrorCode
   /** The name of the broken rule or invariant; `convergence` if the members of a scenario do not agree in the end. */
   readonly checker: string | undefined
 
+  /** Creates an error with that code. */
   constructor(code: SimulationErrorCode, message: string, options?: SimulationErrorOptions) {
     super(message, options)
     this.name = 'SimulationError'

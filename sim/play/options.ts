@@ -13,26 +13,33 @@ import { rolloutCheck, type RolloutOptions } from './rollout.ts'
 
 /** What a scenario cannot hold: the user's own code. The type parameters are those of `Simulation`. */
 export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> {
-  /** Runs on each host, as in {@link SimulationOptions.service}. */
+  /** Runs on each host, as in {@link SimulationOptions.service}. Default: none. */
   readonly service?: SimulationOptions<M, S, D, P, V>['service']
   /**
-   * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options, metadata and messages
-   * are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless a signal preceded it.
+   * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options,
+   * metadata and messages are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless
+   * a signal preceded it. Default: none.
    */
   readonly program?: SimulationOptions<M, S>['program']
-  /** Named hosts beside the members, such as a database, as in {@link SimulationOptions.backends}. They get no calls. */
+  /**
+   * Named hosts beside the members, such as a database, as in {@link SimulationOptions.backends}. They get no calls.
+   * Default: none.
+   */
   readonly backends?: SimulationOptions<M, S>['backends']
-  /** The options of each member, which override the scenario's settings, as in {@link SimulationOptions.options}. */
+  /**
+   * The options of each member, which override the scenario's settings, as in {@link SimulationOptions.options}.
+   * Default: none.
+   */
   readonly options?: SimulationOptions<M, S, D, P, V>['options']
   /** As {@link SimulationOptions.checks}. Default: true. */
   readonly checks?: boolean | undefined
   /** Prints the lines of programs, as {@link SimulationOptions.output} does, and says when a run is played again. Default: false. */
   readonly output?: boolean | undefined
-  /** Each must hold after every event: it returns a boolean or uses assertions. Key: its name. */
+  /** Each must hold after every event: it returns a boolean or uses assertions. Key: its name. Default: none. */
   readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P, V>) => boolean>> | undefined
   /**
-   * Carries out the steps `call`: runs on their host as its service's own code, with what the step says. What it returns is for
-   * `finally`.
+   * Carries out the steps `call`: runs on their host as its service's own code, with what the step says. What it
+   * returns is for `finally`. Default: none.
    */
   readonly call?: Call<S> | undefined
   /**
@@ -42,15 +49,17 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
   readonly callTimeoutMs?: number | undefined
   /**
    * Each must be true when all faults are over and all calls have settled. It may be async and let time pass, as with
-   * {@link Simulation.call}. Key: its name.
+   * {@link Simulation.call}. Key: its name. Default: none.
    */
   readonly finally?: Readonly<Record<string, Final<S, M, D, P, V>>> | undefined
   /**
-   * Describes your orchestrator. With it, a deployment fails if a process never becomes ready, outlasts its grace period, or
-   * exits from a stop with a code other than 0 or 143. Without it, these are warnings.
+   * Describes your orchestrator. With it, a deployment fails if a process never becomes ready, outlasts its grace
+   * period, or exits from a stop with a code other than 0 or 143. Without it, these are warnings. Default: none.
    */
   readonly rollout?: RolloutOptions<S, M, D, P, V> | undefined
-  /** Called with the simulation before anything runs: to listen, or to do what a scenario cannot express. */
+  /**
+   * Called with the simulation before anything runs: to listen, or to do what a scenario cannot express. Default: none.
+   */
   readonly onSimulation?: ((sim: Simulation<S, M, D, P, V>) => void) | undefined
 }
 

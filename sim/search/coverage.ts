@@ -26,8 +26,15 @@ export interface PropertyCoverage {
   readonly faults: Readonly<Partial<Record<PropertyFault, number>>>
   /** The runs in which a member removed another as failed. */
   readonly runsWithRemoval: number
-  /** How often `call` was invoked, and how often it returned or resolved, over all runs. `unsettled` counts the calls that were still open when their run ended, and is absent if there are none. */
-  readonly calls: { readonly made: number; readonly succeeded: number; readonly unsettled?: number }
+  /** The invocations of `call`, over all runs. */
+  readonly calls: {
+    /** How often it was invoked. */
+    readonly made: number
+    /** How often it returned or resolved. */
+    readonly succeeded: number
+    /** The calls that were still open when their run ended. Absent if there are none. */
+    readonly unsettled?: number
+  }
   /** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
   readonly longestOutageMs?: number
   /** The runs in which an open TCP connection was reset or timed out. */

@@ -15,7 +15,9 @@ export type PropertyErrorCode = 'PROPERTY_FAILED' | 'PROPERTY_FLAKY' | 'PROPERTY
 export interface Counterexample {
   /** The value for the `replay` option. */
   readonly scenario: Scenario
+  /** What failed, and when. */
   readonly failure: PlayFailure
+  /** A hash of the run's trace. An exact replay has the same one. */
   readonly traceHash: string
   /** The absolute path of the HTML report; undefined if it could not be written. */
   readonly reportFile: string | undefined
@@ -27,12 +29,14 @@ export interface Counterexample {
 
 /** What `checkProperty` rejects with. Its `cause` is what the failed condition threw, if anything. */
 export class PropertyError extends Error {
+  /** Why the property test failed. Compare this, not the message. */
   readonly code: PropertyErrorCode
   /** Undefined for `PROPERTY_NOT_COVERED`. */
   readonly counterexample: Counterexample | undefined
   /** What was exercised, including the run that failed. */
   readonly coverage: PropertyCoverage
 
+  /** Creates an error with that code. */
   constructor(
     code: PropertyErrorCode,
     message: string,

@@ -13,7 +13,12 @@ export interface AdapterOptions {
   /** The topic that the servers share. Give each Socket.IO application in a cluster its own. Default: `'socket.io'`. */
   readonly topic?: string | undefined
   /** Called when this server's clients may have missed events from that member, or from any if it is this one. Default: a process warning. */
-  readonly onGap?: ((gap: { readonly from: Member }) => void) | undefined
+  readonly onGap?:
+    | ((gap: {
+        /** The member whose events may have been missed. */
+        readonly from: Member
+      }) => void)
+    | undefined
   /** Called when a message cannot be encoded, sent or delivered. Default: a process warning. */
   readonly onError?: ((error: RollcallError) => void) | undefined
 }
@@ -35,9 +40,19 @@ const WARNING_INTERVAL_MS = 60_000
  * const io = new Server({ adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })
  * ```
  */
-export function createAdapter<M, D, Adapter extends { onResponse(response: never): void }>(
+export function createAdapter<
+  M,
+  D,
+  Adapter extends {
+    /** Socket.IO's handler for the responses of other servers. */
+    onResponse(response: never): void
+  },
+>(
   cluster: Cluster<M, D>,
-  Base: { readonly prototype: Adapter },
+  Base: {
+    /** Gives the type of the class's instances. */
+    readonly prototype: Adapter
+  },
   options: AdapterOptions = {},
 ): (namespace: unknown) => Adapter {
   check(typeof cluster?.topic === 'function', 'the first argument must be a Cluster')

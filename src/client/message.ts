@@ -8,6 +8,7 @@ export type MessageHow = 'send' | 'broadcast' | 'ask'
 export interface Message<M = unknown, D = unknown> {
   /** The sender, as this member sees it now; `self` for a `local` request. It may have left; a broadcast's sender may never have been listed here. */
   readonly from: Member<M>
+  /** The payload, as `readMessage` returned it if that option is set. */
   readonly data: D
   /** `send`: to this member alone. `broadcast`: to all. `ask`: a question to this member or to all, for {@link Message.reply}. */
   readonly how: MessageHow

@@ -6,7 +6,10 @@ import type { Surroundings } from '../surroundings.ts'
 
 /** Options of `Cluster.start`. */
 export interface StartOptions {
-  /** When aborted before start() has settled, start() rejects with the signal's reason and the cluster is closed. */
+  /**
+   * When aborted before start() has settled, start() rejects with the signal's reason and the cluster is closed.
+   * Default: none.
+   */
   readonly signal?: AbortSignal | undefined
   /**
    * How long to wait for a first whole member list, 0 to 2^31 - 1 ms; the cluster goes on trying after that. Stalls of this

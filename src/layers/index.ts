@@ -50,9 +50,16 @@ export const CLIENTS: readonly ClientDefinition[] = [
 
 /** The features' share of `stats()`, by the name of the layer. */
 export interface FeatureStats {
-  readonly messaging: MessagingStats & { readonly broadcasts: BroadcastStats }
+  /** Messages, requests and broadcasts. */
+  readonly messaging: MessagingStats & {
+    /** Broadcasts and their repair. */
+    readonly broadcasts: BroadcastStats
+  }
+  /** The reliable streams between this member and its peers. */
   readonly streams: StreamStats
+  /** Publish/subscribe, over all topics. */
   readonly topics: TopicStats
+  /** The size of the presence entries, and those that were rejected. */
   readonly presence: PresenceStats
   /** By the name of the lease. It always exists. */
   readonly leases?: Readonly<Record<string, LeaseStats>>

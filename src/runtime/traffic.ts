@@ -14,14 +14,24 @@ export const DROPPED: readonly CountedDrop[] = ['address', ...DROP_REASONS, 'str
 
 /** Datagrams and their bytes, without the headers of IP and UDP. */
 export interface Traffic {
+  /** The number of datagrams. */
   readonly packets: number
+  /** Their total size, without the headers of IP and UDP. */
   readonly bytes: number
 }
 
 /** The datagrams that a member has sent and received. */
 export interface TrafficStats {
-  readonly sent: Traffic & { readonly failed: number; readonly byKind: Readonly<Record<MessageKind, Traffic>> }
+  /** The datagrams that this member has sent. */
+  readonly sent: Traffic & {
+    /** Sends for which the socket reported an error. */
+    readonly failed: number
+    /** By the kind of message. */
+    readonly byKind: Readonly<Record<MessageKind, Traffic>>
+  }
+  /** The datagrams that have arrived, including the dropped ones. */
   readonly received: Traffic & {
+    /** The number of datagrams that were not dropped. */
     readonly accepted: number
     /** Only the accepted ones. */
     readonly byKind: Readonly<Record<MessageKind, Traffic>>

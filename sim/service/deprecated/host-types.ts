@@ -24,7 +24,13 @@ export interface Timers {
    * Resolves after `ms`, or rejects with the signal's reason if that aborts first.
    * @deprecated Use `node:timers/promises` with `rollcall/sim/node`.
    */
-  sleep(ms: number, options?: { readonly signal?: AbortSignal | undefined }): Promise<void>
+  sleep(
+    ms: number,
+    options?: {
+      /** When aborted, the promise rejects with its reason. Default: none. */
+      readonly signal?: AbortSignal | undefined
+    },
+  ): Promise<void>
 }
 
 /** If an async factory makes one of these calls, its member starts without waiting for the factory, as in 0.1. */

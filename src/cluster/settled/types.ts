@@ -12,7 +12,7 @@ export interface SettledOptions {
    * this, up to five minutes. Default: 0, which holds nobody back.
    */
   readonly holdMs?: number | undefined
-  /** When aborted, the iteration throws the signal's reason. */
+  /** When aborted, the iteration throws the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined
 }
 

@@ -17,7 +17,9 @@ import { backlogWarning, lossWarning } from './warnings.ts'
 
 /** One answer to `Cluster.askAll`. */
 export interface Answer<M = unknown, D = unknown> {
+  /** The member that replied. */
   readonly from: Member<M>
+  /** Its reply, as `readMessage` returned it if that option is set. */
   readonly data: D
 }
 

@@ -31,12 +31,15 @@ export interface Broadcast extends Pick<Life, 'name' | 'instance'> {
   readonly ageMs: number
   /** It is a question. */
   readonly asks: boolean
+  /** The encoded payload. */
   readonly data: Uint8Array
 }
 
-/** Which broadcasts of a life were heard: the first and the last number of each range, rising. */
+/** Which broadcasts of a life were heard. */
 export interface Heard {
+  /** The instance that sent the broadcasts. */
   readonly instance: Instance
+  /** The first and the last number of each range that was received, in ascending order. */
   readonly ranges: readonly number[]
 }
 
@@ -55,32 +58,41 @@ export interface Pull {
 
 /** Identifies an author to a member that never listed it. It has no effect on membership. */
 export interface AuthorClaim {
+  /** The author's name, instance, address and metadata. */
   readonly claim: Claim
+  /** Whether the author has left or was removed, as far as the sender knows. */
   readonly hasDeparted: boolean
 }
 
 export type BroadcastMessage =
-  /** `hasMore`: the sender of `heard` lacks more than could be sent. */
   | {
+      /** The kind of message. */
       readonly kind: 'broadcast'
+      /** The instance that it is addressed to. */
       readonly targetInstance: Instance
+      /** The broadcasts that it carries. */
       readonly items: readonly Broadcast[]
+      /** The sender of `heard` lacks more than could be sent. */
       readonly hasMore: boolean
       /** It responds to a {@link Pull}. Only then can it have an `author`. */
       readonly isRepair?: true
+      /** Identifies an author that the receiver asked about. */
       readonly author?: AuthorClaim
     }
-  /**
-   * What was heard of the lives whose instances are above `behind` and not above `through`, by a member that can hear since `forMs`.
-   * `opens`: the receiver may ask in return.
-   */
   | {
+      /** The kind of message. */
       readonly kind: 'heard'
+      /** For how long the sender has been able to receive broadcasts. */
       readonly forMs: number
+      /** It covers the instances above this one. */
       readonly behind: Instance
+      /** The last instance that it covers. */
       readonly through: Instance
+      /** What the sender has received from each of those instances. */
       readonly lives: readonly Heard[]
+      /** Whether the receiver may send its own `heard` in return. */
       readonly opens: boolean
+      /** What the sender requests. Members of 0.2 omit it. */
       readonly pull?: Pull
     }
 

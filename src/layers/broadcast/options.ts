@@ -4,7 +4,7 @@ import type { Member } from '../../client/member.ts'
 export interface AskAllOptions<M = unknown> {
   /** How long to wait for replies, 0 to 2^31 - 1 ms. Default: 1000. */
   readonly timeoutMs?: number | undefined
-  /** When aborted, the wait ends with the signal's reason. */
+  /** When aborted, the wait ends with the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined
   /** Selects the peers to ask, once and within the call. The others do not receive the request. Default: all. */
   readonly to?: MemberFilter<M> | undefined

@@ -35,7 +35,7 @@ export interface AskOptions {
    * through messages that this member has sent or published before.
    */
   readonly timeoutMs?: number | undefined
-  /** When aborted, the wait ends with the signal's reason. */
+  /** When aborted, the wait ends with the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined
   /** Whether the name may be this member's own. Its `message` handler then gets the request as a peer's would. Default: false. */
   readonly local?: boolean | undefined

@@ -20,16 +20,22 @@ export type LeaseAction = (typeof ACTIONS)[number]
 export type LeaseVerdict = (typeof VERDICTS)[number]
 
 interface LeaseAddress {
+  /** The instance that it is addressed to. */
   readonly targetInstance: Instance
+  /** The name of the lease. */
   readonly lease: string
 }
 
 export interface LeaseRequest extends LeaseAddress {
+  /** The kind of message. */
   readonly kind: 'lease-request'
   /** Rises with each ballot of a candidate. A release covers all rounds up to its own. */
   readonly round: number
+  /** What the sender requests of the voter. */
   readonly action: LeaseAction
+  /** The fencing token to acquire, renew or release; 0 if there is none. */
   readonly token: number
+  /** A hash of `voters` and `leaseMs`, which must match the voter's. */
   readonly fingerprint: string
   /** Of a poll: the sender only wants to know the holder. */
   readonly isWatching?: boolean | undefined
@@ -37,26 +43,34 @@ export interface LeaseRequest extends LeaseAddress {
 
 /** The latest term that a voter knows of. */
 export interface HolderReport {
+  /** The name of the holder. */
   readonly name: string
+  /** The fencing token of the term. */
   readonly token: number
   /** 0 if it has been released. */
   readonly remainingMs: number
 }
 
 export interface LeaseReply extends LeaseAddress {
+  /** The kind of message. */
   readonly kind: 'lease-reply'
+  /** The round of the request. */
   readonly round: number
+  /** `granted`, or the reason for the refusal. */
   readonly verdict: LeaseVerdict
   /** The highest token that the voter knows. */
   readonly token: number
   /** When to ask again after a refusal; 0 for not in this round. With `mismatch`: how long a term under the voter's settings lasts. */
   readonly waitMs: number
+  /** The latest term that the voter knows of. */
   readonly holder?: HolderReport | undefined
 }
 
 /** Tells a refused candidate that the vote has been returned early, or that a new term has begun. */
 export interface LeaseVacancy extends LeaseAddress {
+  /** The kind of message. */
   readonly kind: 'lease-vacancy'
+  /** The term that has begun or ended, if any. */
   readonly holder?: HolderReport | undefined
 }
 

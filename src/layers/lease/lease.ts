@@ -25,7 +25,7 @@ export interface LeaseOptions {
   readonly voters: readonly string[]
   /** How long a vote lasts, and so how long a failover takes: 100 to 3,600,000 ms. Default: 4000. */
   readonly leaseMs?: number | undefined
-  /** With one on every voter, tokens rise regardless of wall clocks. Other members ignore it. */
+  /** With one on every voter, tokens rise regardless of wall clocks. Other members ignore it. Default: none. */
   readonly store?: LeaseStore | undefined
   /** False: this member follows `holder`, and votes if it is a voter, but never holds the lease. Default: true. */
   readonly candidate?: boolean | undefined
@@ -41,7 +41,9 @@ export interface LeaseTerm {
 
 /** What each event of a lease passes to its handlers. */
 export interface LeaseEvents {
+  /** The term that this member has gained. */
   readonly gain: LeaseTerm
+  /** The new value of {@link Lease.holder}. */
   readonly holder: string | undefined
 }
 

@@ -6,7 +6,9 @@ import type { WithText } from '../../input/normalize.ts'
 export interface PresenceEntry<P = unknown, M = unknown> {
   /** The owner. */
   readonly member: Member<M>
+  /** The key under which the owner set it. */
   readonly key: string
+  /** The value, as `readPresence` returned it if that option is set. */
   readonly value: P
 }
 
@@ -46,7 +48,7 @@ export interface Presence<P = unknown, M = unknown> {
 
 /** Options of {@link ClusterPresence.synced}. */
 export interface SyncedOptions {
-  /** When aborted, synced() rejects with the signal's reason. */
+  /** When aborted, synced() rejects with the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined
   /** After this time, synced() rejects with `ROLLCALL_TIMEOUT`, which names the missing peers. Default: no limit. */
   readonly timeoutMs?: number | undefined

@@ -40,7 +40,9 @@ const CHECK_MS = 5000
 
 /** Tests a path, in a `stream` datagram. The answer repeats the nonce. */
 export interface PathProbe {
+  /** The kind of signal. */
   readonly type: 'probe' | 'answer'
+  /** Matches an answer to its probe. */
   readonly nonce: Sequence
   /** Makes the datagram at least as large as a segment with so many bytes of payload. */
   readonly padding: number

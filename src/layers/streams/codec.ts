@@ -17,6 +17,7 @@ import type { PathProbe } from '../routes/routes.ts'
 import { isChunked } from './chunks.ts'
 import { WINDOW_SEGMENTS } from './limits.ts'
 
+/** A part of the sender's stream. */
 export interface Segment {
   /** A newer stream replaces an older one: see {@link isNewer}. */
   readonly stream: number
@@ -32,14 +33,17 @@ export interface Segment {
   readonly more?: readonly Uint8Array[] | undefined
 }
 
+/** What has arrived of a stream, and how much more may be sent. */
 export interface Ack {
+  /** The stream that it acknowledges. */
   readonly stream: number
   /** All segments below this have arrived. */
   readonly next: number
   /** Selective acknowledgements: bit `n`, lowest first, is set if segment `next + n` has arrived. */
   readonly received: Uint8Array
-  /** The highest packet number that has arrived, and how long ago. Beyond `MAX_ACK_DELAY_MS`, that is an upper estimate. */
+  /** The highest packet number that has arrived. */
   readonly packet: number
+  /** How long ago `packet` arrived. Beyond `MAX_ACK_DELAY_MS`, it is an upper estimate. */
   readonly delayMs: number
   /** How many datagrams the sender may have in flight. */
   readonly credit: number
@@ -51,6 +55,7 @@ export interface Ack {
 
 /** Tells a peer that messages for it do not get through. */
 export interface StuckNotice {
+  /** The kind of signal. */
   readonly type: 'stuck'
   /** Bit `n` is set if channel `n` has some. */
   readonly channels: number
@@ -69,9 +74,13 @@ export type Signal = PathProbe | StuckNotice | QueuedNotice
 const SIGNALS = ['probe', 'answer', 'stuck', 'queued'] as const
 
 export interface StreamMessage {
+  /** The kind of message. */
   readonly kind: 'stream'
+  /** The instance that it is addressed to. */
   readonly targetInstance: Instance
+  /** Data of the sender's stream, if any. */
   readonly segment: Segment | undefined
+  /** An acknowledgement of the receiver's stream, if any. */
   readonly ack: Ack | undefined
   /** Only for members with the feature `relay`, and never beside a segment or an acknowledgement. */
   readonly signal?: Signal

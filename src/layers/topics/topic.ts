@@ -4,7 +4,10 @@ import type { WithText } from '../../input/normalize.ts'
 
 /** Options of `Cluster.topic`. */
 export interface TopicOptions<T = unknown> {
-  /** Validates a received message and gives it its type. If it throws, there is a warning and a `gap` instead. */
+  /**
+   * Validates a received message and gives it its type. If it throws, there is a warning and a `gap` instead.
+   * Default: no validation.
+   */
   readonly read?: ((raw: unknown) => T) | undefined
 }
 
@@ -15,7 +18,7 @@ export interface SubscribeOptions {
    * `publish()`. Default: handlers are not awaited.
    */
   readonly concurrency?: number | undefined
-  /** Ends the subscription when it aborts. */
+  /** Ends the subscription when it aborts. Default: none. */
   readonly signal?: AbortSignal | undefined
   /** Whether the handler also gets this member's own messages. Default: false. */
   readonly local?: boolean | undefined
@@ -32,6 +35,7 @@ export interface TopicGap<M = unknown> {
 
 /** A named channel for messages of type `T`, among members with metadata of type `M`. */
 export interface Topic<T = unknown, M = unknown> {
+  /** The name given to `Cluster.topic`. */
   readonly name: string
   /**
    * Sends up to 1 MiB of plain data, binary data and dates to the other members that subscribe. The message is queued

@@ -14,17 +14,27 @@ import { readDatagramPayload } from '../../payload/datagram.ts'
 
 export type DirectMessage =
   | {
+      /** The kind of message. */
       readonly kind: 'message'
+      /** Identifies it among the messages of its sender. */
       readonly number: number
+      /** The instance that it is addressed to. */
       readonly targetInstance: Instance
+      /** Whether it is a request. */
       readonly asks: boolean
+      /** The encoded payload. */
       readonly data: Uint8Array
     }
   | {
+      /** The kind of message. */
       readonly kind: 'answer'
+      /** The number of the request. */
       readonly number: number
+      /** The instance that it is addressed to. */
       readonly targetInstance: Instance
+      /** Whether the request came from `askAll()`. */
       readonly toAll: boolean
+      /** The encoded payload. */
       readonly data: Uint8Array
     }
 

@@ -1,0 +1,124 @@
+/** An editor explains each public name, from the comments in the built declarations. */
+import { describe, expect, it } from 'vitest'
+import { publicNames } from './public-names.ts'
+
+/** By file. A name also stands for its members. */
+type Exemptions = Readonly<Record<string, readonly string[]>>
+
+/** These files date from 0.2, and `.ci/new-files` does not list them. Add nothing here: write the comment. */
+const UNCOMMENTED: Exemptions = {
+  'sim/arbitraries.ts': ['Widened.faults'],
+  'sim/kernel/latency.ts': ['LatencyOptions'],
+  'sim/network/link-options.ts': [
+    'LinkOptions.bursts',
+    'LinkOptions.reordering',
+    'LinkOptions.slowPairs',
+    'LinkOptions.spikes',
+  ],
+  'sim/network/packets.ts': ['PacketVerdict.delayMs', 'SimulatedPacket.to'],
+  'sim/network/routes.ts': ['HostAddress'],
+  'sim/play/calls.ts': ['Called'],
+  'sim/play/report.ts': ['Detection', 'Outcome', 'PlayFailure', 'PlayReport', 'Sent'],
+  'sim/play/shrink.ts': ['ShrinkOptions', 'Shrunk'],
+  'sim/scenario/scenario.ts': ['Step'],
+  'sim/simulation/datagrams.ts': ['DatagramCodec.constructor', 'Decoded', 'MemberMessage', 'ReleasedSignal.type'],
+  'sim/simulation/observations.ts': ['MembershipCounters'],
+  'sim/simulation/simulation.ts': [
+    'Simulation.call',
+    'Simulation.constructor',
+    'Simulation.converged',
+    'Simulation.failover',
+    'Simulation.restart',
+    'Simulation.settle',
+    'TimeLimit.withinMs',
+  ],
+  'sim/simulation/stranger.ts': ['Stranger.record', 'Stranger.send', 'Stranger.sent', 'TapedDatagram'],
+  'src/client/member.ts': ['DepartedMember', 'Member.state'],
+  'src/client/view.ts': ['MemberEvent'],
+  'src/cluster/cluster.ts': ['Cluster.leave', 'Cluster.pool'],
+  'src/cluster/diagnostics.ts': ['ClusterEvent', 'DiagnosticsMessage.self', 'Notice'],
+  'src/cluster/options.ts': ['AddressOptions.seeds', 'ObserverOptions', 'OptionsWithKeySource.keys', 'TextForms'],
+  'src/cluster/stats.ts': ['ClusterStats.protocol'],
+  'src/errors.ts': ['NameConflictError', 'RollcallError'],
+  'src/protocol/counters.ts': ['Condition'],
+  'src/protocol/types.ts': [
+    'Address',
+    'Claim',
+    'Digest.count',
+    'Fingerprint',
+    'Given',
+    'Incarnation.unit',
+    'Instance.unit',
+    'Life',
+    'Message',
+    'Nonce.unit',
+    'Packet',
+    'Sequence.unit',
+    'Update',
+    'Wanted',
+  ],
+}
+
+/** The same for options that state no default. */
+const WITHOUT_DEFAULT: Exemptions = {
+  'sim/kernel/latency.ts': ['LatencyOptions.leastMs'],
+  'sim/network/link-options.ts': ['LinkOptions.slowPairs.addMs', 'LinkOptions.slowPairs.factor'],
+  'sim/play/shrink.ts': ['ShrinkOptions.onProgress'],
+  'src/cluster/choices.ts': ['OwnersOptions.zone'],
+  'src/cluster/cluster.ts': ['LeaveOptions.signal'],
+  'src/cluster/listeners.ts': ['WaitOptions.signal'],
+  'src/cluster/options.ts': ['AddressOptions.seeds', 'BaseOptions.advertise.host', 'ObserverOptions.metadata'],
+}
+
+/** Public types refer to these, but filter them out. Only the type checker could tell. */
+const NEVER_SHOWN: Exemptions = {
+  'sim/parallel/check-property.ts': ['checkProperty.call'],
+  'src/layers/evidence/codec.ts': ['Evidence', 'EvidenceReply', 'EvidenceRequest'],
+  'src/layers/streams/codec.ts': ['QueuedNotice'],
+}
+
+const OPTION = /^(?:\w*(?:Options|Constraints|Choices)|Program|Backend)\./
+
+function labelOf({ file, name }) {
+  return `${file}: ${name}`
+}
+
+function covers(exemption, label) {
+  return `${label}.`.startsWith(`${exemption}.`)
+}
+
+/** The names that no exemption covers, and the exemptions that cover no name. */
+function compare(names, ...tables: Exemptions[]) {
+  const labels = names.map(labelOf)
+  const exemptions = tables.flatMap(Object.entries).flatMap(([file, all]) => all.map((name) => labelOf({ file, name })))
+  return {
+    missing: labels.filter((label) => !exemptions.some((exemption) => covers(exemption, label))),
+    needlessExemptions: exemptions.filter((exemption) => !labels.some((label) => covers(exemption, label))),
+  }
+}
+
+describe('The public names', () => {
+  const names = publicNames()
+
+  it.each([
+    ['a function', 'src/adapters/socket.io.ts: createAdapter'],
+    ['an export under another name', 'src/layers/streams/codec.ts: Segment'],
+    ['a member of a class', 'sim/kernel/errors.ts: SimulationError.code'],
+    ['an inherited member', 'src/layers/lease/codec.ts: LeaseAddress.lease'],
+    ['a nested member', 'src/runtime/traffic.ts: TrafficStats.sent.failed'],
+    ['a member of a type that is not exported', 'sim/simulation/options.ts: MemberOptions.readMessage'],
+  ])('include %s', (_kind, label) => {
+    expect(names.map(labelOf)).toContain(label)
+  })
+
+  it('have a comment', () => {
+    const uncommented = names.filter(({ comment }) => comment === '')
+    expect(compare(uncommented, UNCOMMENTED, NEVER_SHOWN)).toEqual({ missing: [], needlessExemptions: [] })
+  })
+
+  it('state their default, if they are options', () => {
+    const options = names.filter(({ name, isOptional }) => isOptional && OPTION.test(name))
+    const silent = options.filter(({ comment }) => !/\bDefault\b|@deprecated/.test(comment))
+    expect(compare(silent, WITHOUT_DEFAULT)).toEqual({ missing: [], needlessExemptions: [] })
+  })
+})
