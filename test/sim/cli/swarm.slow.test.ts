@@ -168,6 +168,14 @@ describe('A failure', () => {
     ])
   })
 
+  it('that recurs with another trace is shrunk, and still called not deterministic', async () => {
+    const examined = failed({ seed: 7 })
+    const replayer = { play: async (played) => ({ scenario: played, outcome: examined.outcome, traceHash: 'other' }), compare: async () => 'They differ.', report: async () => '' }
+    const { note, drawn } = await investigated(examined, planOfFlags({ members: [3, 3], kinds: ['crash'] }), folder, undefined, replayer)
+    expect(note).toMatch(/^NOT DETERMINISTIC: .*another trace\. They differ\.\nShrunk from 3 members/)
+    expect(drawn).not.toBeNull()
+  })
+
   it('that has another trace in this thread is not deterministic, and is told with how two more plays compare', async () => {
     const { note, file, html } = await investigated(failed({ seed: 7 }), planOfFlags({ members: [3, 3], kinds: [] }), folder)
     expect(note).toMatch(/^NOT DETERMINISTIC: .* Two more runs, in one thread, are identical: [0-9a-f]{16}\.$/)
