@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { escaped } from '../characters.ts'
-import type { Member } from '../client/member.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
 import { ALLOW_NET, isNetDenial } from '../runtime/net-permission.ts'
@@ -21,9 +21,9 @@ import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
-import { fetchPartitions } from './survey/fetch.ts'
+import { fetchPartitions, type Partitions } from './survey/fetch.ts'
 import { type BrokenLink, LINK_REMEDY, linkTexts } from './survey/links.ts'
-import { REACH_REMEDY, unreachedTexts } from './survey/reach.ts'
+import { omittedBy, REACH_REMEDY, unreachedTexts } from './survey/reach.ts'
 import { type Sides, sidesText, splitLines, type Unreached } from './survey/sides.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
 import { counted, duration, grouped, jsonText, print, printWrapped, widthOf, wrapped } from './text.ts'
@@ -202,15 +202,16 @@ function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
   }
 }
 
-function aboutMembers(members: readonly Member[], unreached: readonly Unreached[]): readonly Finding[] {
+function aboutMembers(observer: Cluster, found: Partitions): readonly Finding[] {
+  const members = observer.members()
+  const size = members.length + omittedBy(observer, found).length
+  const isWhole = found.sides.length === 0 && found.unreached.length === 0
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - Date.now() > CLOCKS_AGREE_MS)
   const [first] = members
   // From outside, the first member of a cluster and one whose seeds are down look the same.
-  const alone = first === undefined || members.length > 1 ? '' : `: ${escaped(first.name)} at ${first.address}`
+  const alone = first === undefined || size > 1 ? '' : `: ${escaped(first.name)} at ${first.address}`
   return [
-    unreached.length === 0 ? { about: 'list', state: 'good', says: `received the full list of ${counted(members.length, 'member')}${alone}` } : {
-      about: 'list', state: 'note', says: `some members get no reply at the address that a peer advertises: ${unreachedTexts(unreached).join('; ')}`, todo: REACH_REMEDY,
-    },
+    { about: 'list', state: 'good', says: `received ${isWhole ? 'the full' : 'a'} list of ${counted(size, 'member')}${alone}` },
     ahead.length === 0 ? { about: 'clocks', state: 'good', says: 'by this machine’s clock, all members started in the past' } : {
       about: 'clocks', state: 'wrong', says: `by this machine’s clock, ${ahead.map(({ name }) => name).join(', ')} started in the future`, todo: 'synchronise the clocks, for example with NTP',
     },
@@ -227,6 +228,12 @@ function aboutSides(sides: Sides): readonly Finding[] {
 function aboutLinks(links: readonly BrokenLink[]): readonly Finding[] {
   if (links.length === 0) return []
   return [{ about: 'list', state: 'note', says: `the cluster has a partial partition: ${linkTexts(links).join('; ')}`, todo: LINK_REMEDY }]
+}
+
+/** Only a note, as for a split. */
+function aboutUnreached(unreached: readonly Unreached[]): readonly Finding[] {
+  if (unreached.length === 0) return []
+  return [{ about: 'list', state: 'note', says: `some members get no reply at the address that a peer advertises: ${unreachedTexts(unreached).join('; ')}`, todo: REACH_REMEDY }]
 }
 
 function aboutUnlisted({ claim, witnesses, isAlone }: Unlisted): Finding {
@@ -292,14 +299,14 @@ export const check: Command = command({
       }
     }
   }
-  const { sides, brokenLinks, unreached } = await surveyed
+  const found = await surveyed
   const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))
   if (isReached) {
     const { cluster, keys } = resolveOptions(shared)
     // This comes first, because an observer can lead separate groups to each other.
     const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
     const observer = await observing(values, seeds, shared, console)
-    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members(), unreached)), ...aboutSides(sides), ...aboutLinks(brokenLinks), ...unlisted.map(aboutUnlisted)])
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer, found)), ...aboutSides(found.sides), ...aboutLinks(found.brokenLinks), ...aboutUnreached(found.unreached), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }
   if (values.json) print(output, [jsonText(all)])

@@ -7,7 +7,7 @@ import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, removalLines } from './removals.ts'
 import { partialLines } from './survey/links.ts'
-import { unreachedLines } from './survey/reach.ts'
+import { omittedLines, unreachedLines } from './survey/reach.ts'
 import { splitLines, type Unreached } from './survey/sides.ts'
 import { columns, duration, jsonText, print, printWrapped, widthOf } from './text.ts'
 
@@ -34,8 +34,8 @@ export const members: Command = command({
   const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values, console.errors)]
   const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides, brokenLinks, unreached } = await fetchRemovals(cluster, seeds, shared)
-  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks), ...unreachedLines(unreached)])
+  const { removals, sides, brokenLinks, unreached, omitted } = await fetchRemovals(cluster, seeds, shared)
+  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks), ...unreachedLines(unreached), ...omittedLines(omitted)])
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.
   const failed = cluster.departed().filter(({ reason }) => reason === 'failed')

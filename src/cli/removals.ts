@@ -6,6 +6,7 @@ import type { IncidentCause } from '../layers/history/incident.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { Shared } from './observer.ts'
 import { BRIEF_GRACE_MS, BRIEF_LINK_WITNESSES, resolveAll } from './survey/fetch.ts'
+import { omittedBy } from './survey/reach.ts'
 import type { Sides } from './survey/sides.ts'
 import { type Survey, survey } from './survey/survey.ts'
 import { seedOf } from './targets.ts'
@@ -33,6 +34,8 @@ interface Recent {
   readonly sides: Sides | undefined
   readonly brokenLinks: Survey['brokenLinks']
   readonly unreached: Survey['unreached']
+  /** Members that the observer leaves out. */
+  readonly omitted: readonly string[]
 }
 
 export async function fetchRemovals(observer: Cluster, given: readonly string[], shared: Shared): Promise<Recent> {
@@ -52,7 +55,13 @@ export async function fetchRemovals(observer: Cluster, given: readonly string[],
     linkWitnesses: BRIEF_LINK_WITNESSES,
   })
   const { accounts, sides, brokenLinks, unreached } = found
-  return { removals: accounts.length === 0 ? undefined : removalsOf(found), sides, brokenLinks, unreached }
+  return {
+    removals: accounts.length === 0 ? undefined : removalsOf(found),
+    sides,
+    brokenLinks,
+    unreached,
+    omitted: omittedBy(observer, found),
+  }
 }
 
 export function removalsOf(found: Survey): readonly Removal[] {

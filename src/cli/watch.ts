@@ -12,7 +12,7 @@ import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, type Removal, removalLines } from './removals.ts'
 import { clock, type Happened, type Screen, screenLines, type Watched } from './screen.ts'
 import { partialLines } from './survey/links.ts'
-import { unreachedLines } from './survey/reach.ts'
+import { omittedLines, unreachedLines } from './survey/reach.ts'
 import { splitLines } from './survey/sides.ts'
 import { counted, jsonText, type Output, print, printWrapped } from './text.ts'
 
@@ -34,8 +34,8 @@ export const watch: Command = command({
   const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values, console.errors)]
   const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides, brokenLinks, unreached } = await fetchRemovals(cluster, seeds, shared)
-  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks), ...unreachedLines(unreached)])
+  const { removals, sides, brokenLinks, unreached, omitted } = await fetchRemovals(cluster, seeds, shared)
+  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks), ...unreachedLines(unreached), ...omittedLines(omitted)])
   const ended = new AbortController()
   interrupted.addEventListener('abort', () => ended.abort())
   if (interrupted.aborted) ended.abort()

@@ -1,6 +1,6 @@
 /** The commands judge a cluster behind published ports by what its members reach, wherever they run. */
 import { expect, it } from 'vitest'
-import { unreachedLines } from '../../src/cli/survey/reach.ts'
+import { omittedBy, unreachedLines } from '../../src/cli/survey/reach.ts'
 import { survey } from '../../src/cli/survey/survey.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { sample } from '../full.ts'
@@ -38,17 +38,22 @@ it.each(sample([{}, { profile: 'wan' }, { profile: 'fast' }], 2))(
   },
 )
 
-it('names the peers that a single seed serves on its list, and does not reach', async () => {
-  await using site = await withoutAdvertise(2)
-  const [seed] = site.seeds
-  const { listed, unreached = [] } = await surveyOf(site, [seed])
-  const others = listed.filter(({ name }) => site.namesOn(1).includes(name))
-  expect(others).not.toEqual([])
-  expect(new Set(unreached)).toEqual(
-    new Set(others.map(({ name, address }) => ({ from: seed.name, to: name, address }))),
-  )
-  expect(unreachedLines(unreached).join('\n')).toMatch(/cannot reach .*:7390\)\nRemedy: .*advertise\.host/)
-})
+it.each(['published', 'advertised'])(
+  'names the peers that one seed lists and does not reach, at its %s address',
+  async (address) => {
+    await using site = await withoutAdvertise(2)
+    const [seed] = site.seeds
+    const { listed, unreached = [] } = await (address === 'published'
+      ? surveyOf(site, [seed])
+      : surveyOf(site, [site.sim.cluster(seed.name).self], site.tasks[1].name))
+    const others = listed.filter(({ name }) => site.namesOn(1).includes(name))
+    expect(others).not.toEqual([])
+    expect(new Set(unreached)).toEqual(
+      new Set(others.map(({ name, address }) => ({ from: seed.name, to: name, address }))),
+    )
+    expect(unreachedLines(unreached).join('\n')).toMatch(/cannot reach .*:7390\)\nRemedy: .*advertise\.host/)
+  },
+)
 
 it.each([0, 0.1])('does not call a whole cluster split from outside (loss: %d)', async (loss) => {
   await using site = await withoutAdvertise(1)
@@ -69,7 +74,14 @@ it('does not take a broken link between two seeds for a split', async () => {
   await site.sim.run(9700)
   site.sim.cut([one.name], [other.name], { both: true })
   await site.sim.run(31_300)
-  const { sides, unreached } = await surveyOf(site, [one, other])
-  expect(sides).toBeUndefined()
-  expect(unreached).toContainEqual(expect.objectContaining({ from: one.name, to: other.name }))
+  const { sides, unreached, brokenLinks } = await surveyOf(site, [one, other])
+  expect([sides, unreached]).toEqual([undefined, undefined])
+  expect(brokenLinks).toContainEqual(expect.objectContaining({ from: one.name, to: other.name }))
+})
+
+it('names the seeds that an observer outside leaves out', async () => {
+  await using site = await withoutAdvertise(1)
+  const [seed, other] = site.tasks
+  const observer = { member: (name) => (name === other.name ? site.sim.cluster(name).self : undefined) }
+  expect(omittedBy(observer, await surveyOf(site, [seed, other]))).toEqual([seed.name])
 })

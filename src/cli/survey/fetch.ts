@@ -13,6 +13,7 @@ import type { Subject } from '../why/subject.ts'
 import { discoveredSeeds } from './discovered.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
+import { withoutBrokenLinks } from './reach.ts'
 import type { Sides, Unreached } from './sides.ts'
 import { type SeedAddresses, type Survey, survey } from './survey.ts'
 
@@ -57,10 +58,11 @@ export async function prepareSurvey(
   }
 }
 
-interface Partitions {
+export interface Partitions {
   readonly sides: Sides
   readonly brokenLinks: readonly BrokenLink[]
   readonly unreached: readonly Unreached[]
+  readonly elsewhere: Survey['elsewhere']
 }
 
 export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Partitions> {
@@ -71,11 +73,15 @@ export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, pa
   const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
   const surroundings = realSurroundings()
   const options = { cluster, keys, surroundings, patienceMs: BRIEF_GRACE_MS, linkWitnesses: BRIEF_LINK_WITNESSES }
-  const checked = lists.askRemoved([], BRIEF_GRACE_MS).then(() => lists.checkReach())
-  const [requests] = await Promise.all([askForLinks(witnesses, options), checked])
+  const [{ requests, hasSilentMember }] = await Promise.all([
+    askForLinks(witnesses, options),
+    lists.askRemoved([], BRIEF_GRACE_MS),
+  ])
+  await lists.checkReach(hasSilentMember)
   const { claims, sides, unreached } = lists.membership()
   const accounts = requests.map((request) => request.account(surroundings.now()))
-  return { sides, unreached, brokenLinks: brokenLinksIn(accounts, claims) }
+  const brokenLinks = brokenLinksIn(accounts, claims)
+  return { sides, brokenLinks, unreached: withoutBrokenLinks(unreached, brokenLinks), elsewhere: lists.elsewhere }
 }
 
 /** `report` is told of each seed that has no address. */

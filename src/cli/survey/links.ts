@@ -26,17 +26,19 @@ export const LINK_CAUSE =
 export const LINK_REMEDY =
   'check the firewalls and routes between these hosts, allow UDP in both directions, and compare their keys with `rollcall keys`'
 
-/** Returns the requests that got a reply. Their accounts are good only for {@link brokenLinksIn}. */
-export async function askForLinks(
-  members: readonly Claim[],
-  options: AccountOptions,
-): Promise<readonly AccountRequest[]> {
+export interface LinkReplies {
+  /** The requests that got a reply. Their accounts are good only for {@link brokenLinksIn}. */
+  readonly requests: readonly AccountRequest[]
+  readonly hasSilentMember: boolean
+}
+
+export async function askForLinks(members: readonly Claim[], options: AccountOptions): Promise<LinkReplies> {
   const requests = members
     .filter((claim) => claim.state === 'alive' && hasFeature(claim, FEATURES.evidence))
     .slice(0, options.linkWitnesses ?? MOST_LINK_WITNESSES)
     .map((claim) => new AccountRequest(claim, claim.address, options, 'links'))
   const replied = await Promise.all(requests.map((request) => request.run()))
-  return requests.filter((_, index) => replied[index])
+  return { requests: requests.filter((_, index) => replied[index]), hasSilentMember: replied.includes(false) }
 }
 
 /** Those between listed members, sorted by name. */

@@ -1,7 +1,7 @@
 /** The part of a survey that all commands share: it downloads member lists, and keeps each one. */
 import { realSurroundings } from '../../net/surroundings.ts'
 import { saysLiving } from '../../protocol/members/precedence.ts'
-import { type Address, addressText, type Claim, type Instance, sameAddress } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, type Instance, isLoopback, sameAddress } from '../../protocol/types.ts'
 import { type ListOptions, ListRequest } from './list-request.ts'
 import { unreachedBy } from './reach.ts'
 import { compareLists, type MemberList, type Membership } from './sides.ts'
@@ -56,13 +56,20 @@ export class ListSurvey {
     return lists
   }
 
+  /** The members that have replied at another address than they advertise, as behind published ports. */
+  get elsewhere(): readonly string[] {
+    const isElsewhere = ({ owner, address }: MemberList): boolean =>
+      !isLoopback(address.host) && !sameAddress(owner.address, address)
+    return [...new Set(this.#ofSeeds.filter(isElsewhere).map(({ owner }) => owner.name))]
+  }
+
   /**
-   * Has the members that have replied ping their peers, if one has replied at another address than it advertises. Such members
-   * can exchange lists for ever without reaching each other, and then serve lists that have all of them.
+   * Has the members that have replied ping their peers, if an advertised address is in doubt. Members can exchange lists for
+   * ever without reaching each other, and then serve lists that have all of them.
    */
-  async checkReach(): Promise<void> {
+  async checkReach(hasSilentMember: boolean): Promise<void> {
+    if (!hasSilentMember && this.elsewhere.length === 0) return
     const lists = [...this.#ofSeeds, ...this.#ofRemoved]
-    if (lists.every(({ owner, address }) => sameAddress(owner.address, address))) return
     const byOwner = new Map(lists.map((list) => [list.owner.instance, list]))
     const hasReplied = ({ instance }: Claim): number => Number(byOwner.has(instance))
     const options = { ...this.#options, surroundings: this.#options.surroundings ?? realSurroundings() }

@@ -2,15 +2,18 @@
  * Asks a member to ping peers on its list, as in an indirect probe (P6). A served list also has peers that its owner has only
  * heard of. The command cannot try them itself, since it may run outside the members' network.
  */
+import { escaped } from '../../characters.ts'
+import type { Cluster } from '../../cluster/cluster.ts'
 import { newRing } from '../../cluster/keys.ts'
 import type { Claim, Message, Sequence } from '../../protocol/types.ts'
 import { stallTimer } from '../../runtime/stall-timer.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { newSender } from '../targets.ts'
-import { linkTexts } from './links.ts'
+import { namesText } from '../text.ts'
+import { type BrokenLink, linkTexts } from './links.ts'
 import type { ListOptions } from './list-request.ts'
-import type { MemberList, Unreached } from './sides.ts'
+import type { MemberList, Sides, Unreached } from './sides.ts'
 
 const RETRY_MS = 100
 
@@ -24,7 +27,7 @@ const PATIENCE_MS = 3500
 const PADDED_NAME = 'reach'.padEnd(80, '-')
 
 export const REACH_REMEDY =
-  'behind NAT or published ports, set advertise.host and advertise.port on every member; otherwise check that those members run, and that UDP passes'
+  'run this again, since such a peer may have stalled or failed just now. If it lasts, check that UDP passes to that address. Behind NAT or published ports, set advertise.host and advertise.port on every member'
 
 /** The targets for which the owner has reported only silence. One without a verdict is left out. */
 export async function unreachedBy(
@@ -72,6 +75,28 @@ export async function unreachedBy(
   timeout.cancel()
   await transport.close()
   return [...open.values()].flatMap(({ claim, nacks }) => (nacks < NACKS_PROVE ? [] : claim))
+}
+
+/** A partial partition explains its own silent links, in both directions. */
+export function withoutBrokenLinks(
+  unreached: readonly Unreached[],
+  links: readonly BrokenLink[],
+): readonly Unreached[] {
+  const isBroken = (from: string, to: string): boolean => links.some((link) => link.from === from && link.to === to)
+  return unreached.filter(({ from, to }) => !isBroken(from, to) && !isBroken(to, from))
+}
+
+/** Those that an observer leaves out, because this machine reaches them only at a seed's address. Other sides are missing anyway. */
+export function omittedBy(
+  observer: Pick<Cluster, 'member'>,
+  { elsewhere, sides = [] }: { readonly elsewhere: readonly string[]; readonly sides?: Sides | undefined },
+): readonly string[] {
+  return sides.length > 0 ? [] : elsewhere.filter((name) => observer.member(name) === undefined)
+}
+
+export function omittedLines(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return []
+  return [`The list below lacks ${escaped(namesText(names))}, whose advertised address this machine cannot reach.`]
 }
 
 /** Such as `a and b cannot reach c (172.17.0.2:7390)`. */

@@ -12,6 +12,7 @@ import { type AccountOptions, AccountRequest } from './account.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
 import { type Account, byAge, isRefusal, isRemoval, type Observation, series, TOGETHER_MS } from './observation.ts'
+import { withoutBrokenLinks } from './reach.ts'
 import type { MemberList, Sides, Unreached } from './sides.ts'
 
 interface Place {
@@ -40,6 +41,8 @@ export interface Survey {
   readonly brokenLinks?: readonly BrokenLink[]
   /** Present if members get no reply at the address that a peer advertises. */
   readonly unreached?: readonly Unreached[]
+  /** The seeds' members that have replied at another address than they advertise. */
+  readonly elsewhere: readonly string[]
   /** Members whose release keeps no history. */
   readonly older: readonly string[]
   /** Members and seeds that did not reply. */
@@ -89,24 +92,26 @@ class Surveyor {
     const asked = firstOfBoth(seeds.flat(), MOST_SEEDS)
     const witnessed = this.#askWitnesses(await this.#lists.askSeeds(asked, this.#graceMs))
     const unasked = this.#lists.membership().claims.filter(({ name }) => !this.#asked.has(name))
-    const linkRequests = askForLinks(unasked, { ...this.#options, patienceMs: this.#graceMs })
+    const linkReplies = askForLinks(unasked, { ...this.#options, patienceMs: this.#graceMs })
     await witnessed
     const removed = await this.#lists.askRemoved(this.#formerAddresses(), this.#graceMs)
-    await Promise.all([this.#askWitnesses(removed), this.#lists.checkReach()])
+    const { requests, hasSilentMember } = await linkReplies
+    await Promise.all([this.#askWitnesses(removed), this.#lists.checkReach(hasSilentMember || this.#silent.size > 0)])
     const expected = seeds
       .flatMap((ofSeed) => inUsedFamilies(ofSeed, this.#lists))
       .filter((each) => asked.includes(each))
-    return this.#result(expected.map(addressText), await linkRequests)
+    return this.#result(expected.map(addressText), requests)
   }
 
   #result(seeds: readonly string[], linkRequests: readonly AccountRequest[]): Survey {
     const { outcomes } = this.#lists
-    const { claims, sides, unreached } = this.#lists.membership()
+    const { claims, sides, unreached: silent } = this.#lists.membership()
     const accounts = this.#accounts()
     const linkAccounts = linkRequests
       .map((request) => request.account(this.#options.surroundings.now()))
       .filter(({ name }) => !accounts.some((account) => account.name === name))
     const brokenLinks = brokenLinksIn([...accounts, ...linkAccounts], claims)
+    const unreached = withoutBrokenLinks(silent, brokenLinks)
     const nowMs = this.#options.surroundings.wallClock()
     // A seed may have lost the handshake, and replied as a witness.
     const isSilent = (seed: string): boolean =>
@@ -118,6 +123,7 @@ class Surveyor {
       ...(sides.length > 0 && { sides }),
       ...(brokenLinks.length > 0 && { brokenLinks }),
       ...(unreached.length > 0 && { unreached }),
+      elsewhere: this.#lists.elsewhere,
       older: [...this.#older],
       silent: [...seeds.filter(isSilent), ...this.#silent],
       vacant: [...outcomes.keys()].filter((address) => outcomes.get(address) === 'vacant'),
