@@ -17,6 +17,8 @@ import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
 import { GLOBALS, mainGlobal } from '../realms.ts'
 
 const CONNECT_MS = 10_000
+/** As in undici's own connector. With Node's ten probes, a vanished peer fails the connection after 70 s. */
+const KEEP_ALIVE_MS = 60_000
 const SILENCE_MS = 300_000
 /** Enough for all requests in flight to finish between two clearings. */
 const MAX_TIMINGS = 1_000_000
@@ -117,6 +119,7 @@ function connect(node: SimulatedNode, { hostname, protocol, port }: Target, conn
     const target = { host: hostname, port: Number(port) || (isSecure ? HTTPS_PORT : 80) }
     const socket = isSecure ? connectSecurely(target) : net.connect({ ...target, noDelay: true })
     const ready = isSecure ? 'secureConnect' : 'connect'
+    socket.setKeepAlive(true, KEEP_ALIVE_MS)
     remaskFrames(socket)
     const timer = setTimeout(() => {
       socket.destroy(failure('ConnectTimeoutError', 'UND_ERR_CONNECT_TIMEOUT', `Connect Timeout Error (attempted address: ${hostname}:${target.port}, timeout: ${CONNECT_MS}ms)`))

@@ -1,4 +1,6 @@
+import { createHash } from 'node:crypto'
 import http from 'node:http'
+import https from 'node:https'
 import { expect, it } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
 
@@ -52,4 +54,34 @@ it('more requests than Node keeps timings of need no real timer', async () => {
     for (let count = 0; count < 300; count++) await (await fetch('http://a/')).text()
     return 'done'
   })).toBe('done')
+})
+
+it.each(['http', 'https'])('TCP keep-alive ends a fetch over %s whose server has vanished', async (scheme) => {
+  const silent = () => [http.createServer().listen(80), https.createServer().listen(443)]
+  await using sim = hosts({ a: silent, b: () => {} })
+  await sim.run(100)
+  const outcome = sim.call('b', () => failure(`${scheme}://a/`), { withinMs: 1_000_000 })
+  await sim.call('a', () => new Promise((resolve) => setTimeout(resolve, 1300)))
+  sim.vanish('a')
+  expect(await outcome).toBe('ETIMEDOUT')
+  expect(sim.now / 1000).toBeCloseTo(70, 0)
+})
+
+it.runIf('WebSocket' in globalThis)('TCP keep-alive closes an idle WebSocket only once its server has vanished', async () => {
+  const accepting = () => http.createServer().listen(80).on('upgrade', ({ headers }, socket) => {
+    const accept = createHash('sha1').update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64')
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`)
+  })
+  await using sim = hosts({ a: accepting, b: () => {} })
+  await sim.run(100)
+  const events: string[] = []
+  await sim.call('b', () => {
+    const socket = new WebSocket('ws://a/')
+    for (const name of ['open', 'close']) socket.addEventListener(name, () => events.push(name))
+  })
+  await sim.run(433_000)
+  expect(events).toEqual(['open'])
+  sim.vanish('a')
+  await sim.run(71_000)
+  expect(events).toEqual(['open', 'close'])
 })
