@@ -1,12 +1,16 @@
 /** `require` for one process. It goes through the same members of `Module` as Node's, because instrumentation and alias packages patch them. */
 import { isBuiltin } from 'node:module'
-import { dirname, extname, join, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, type DynamicImport } from './compile.ts'
-import { ancestors } from './packages.ts'
 import { resolveRequire } from './resolve.ts'
+import { SearchPaths, usualFolders } from './search-paths.ts'
 import { codeOfFile } from './sources.ts'
+import { isTypeScript } from './typescript-paths.ts'
+
+/** ts-node sets it on `process`. */
+const TS_NODE = Symbol.for('ts-node.register.instance')
 
 /** What CommonJS needs from the rest of the loader. */
 export interface CommonJsHost {
@@ -14,6 +18,8 @@ export interface CommonJsHost {
   builtin(name: string): object
   importerFor(parentUrl: string): DynamicImport
   requireModule(url: string): unknown
+  /** Starts an ES module as the main one. */
+  importMain(url: string): void
   refuseHooks(): never
 }
 
@@ -30,8 +36,10 @@ export function parseJson(source: string, filename: string): unknown {
   }
 }
 
+/** Must be called as the simulated process. */
 export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
-  let main: Module | undefined
+  const own = process as unknown as Pick<NodeJS.Process, 'argv' | 'env'> & { mainModule: Module | undefined }
+  const searchPaths = new SearchPaths()
 
   class Module {
     static Module = Module
@@ -40,10 +48,24 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     static register = (): never => host.refuseHooks()
     static registerHooks = 'registerHooks' in NodeModule ? Module.register : undefined
 
+    static globalPaths: string[] = []
+    static _nodeModulePaths = usualFolders
+    static _resolveLookupPaths = searchPaths.lookupPaths
+    static _initPaths = (): void => void (Module.globalPaths = searchPaths.setNodePath(own.env['NODE_PATH']))
+
+    /** Launchers such as ts-node call it for their option `--require`. */
+    static _preloadModules = (requests: unknown): void => {
+      const parent = place(new Module('internal/preload'), resolve('index.js'))
+      if (Array.isArray(requests)) for (const request of requests) parent.require(request)
+    }
+
+    static runMain = (path: string = own.argv[1] ?? ''): void => void Module._load(resolve(path), null, true)
+
     static createRequire = (location: string | URL): unknown => {
       // Node validates the argument.
       NodeModule.createRequire(location)
-      return requireFor(new Module(String(location).startsWith('file:') ? fileURLToPath(location) : String(location)))
+      const filename = String(location).startsWith('file:') ? fileURLToPath(location) : String(location)
+      return requireFor(place(new Module(filename), filename))
     }
 
     static _resolveFilename(
@@ -52,7 +74,8 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
       _isMain?: boolean,
       options?: { paths?: string[] },
     ): string {
-      return resolveRequire(request, parent?.filename || resolve('index.js'), options)
+      const filename = parent?.filename || resolve('index.js')
+      return resolveRequire(request, filename, options, searchPaths.searchFor(Module, request, parent, options?.paths))
     }
 
     static _load(request: string, parent?: Module | null, isMain = false): unknown {
@@ -61,7 +84,7 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
       if (cached !== undefined) return cached.exports
       if (filename.startsWith('node:') || isBuiltin(filename)) return host.builtin(filename)
       const module = new Module(isMain ? '.' : filename, parent)
-      if (isMain) main = module
+      if (isMain) own.mainModule = module
       Module._cache[filename] = module
       parent?.children?.push(module)
       try {
@@ -79,19 +102,19 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     loaded = false
     children: Module[] = []
     path = ''
-    #paths: string[] | undefined
 
     constructor(id = '', parent?: Module | null) {
       this.id = this.filename = id
       this.parent = parent
     }
 
+    /** Computed on first use, since few modules have other than the usual ones. */
     get paths(): string[] {
-      return (this.#paths ??= [...ancestors(this.filename)].map((directory) => join(directory, 'node_modules')))
+      return (this.paths = usualFolders(dirname(this.filename)))
     }
 
-    set paths(paths: string[]) {
-      this.#paths = paths
+    set paths(value: string[]) {
+      Object.defineProperty(this, 'paths', { value, configurable: true, enumerable: true, writable: true })
     }
 
     require(request: string): unknown {
@@ -99,10 +122,8 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     }
 
     load(filename: string): void {
-      this.filename = filename
-      this.path = dirname(filename)
-      const load = Module._extensions[extname(filename)] ?? loadFile
-      load(this, filename)
+      place(this, filename)
+      handlerOf(filename)(this, filename)
       this.loaded = true
     }
 
@@ -115,23 +136,49 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     }
   }
 
+  function place(module: Module, filename: string): Module {
+    module.filename = filename
+    module.path = dirname(filename)
+    if (Module._nodeModulePaths !== usualFolders) module.paths = Module._nodeModulePaths(module.path)
+    return module
+  }
+
+  /** That of the longest registered extension. */
+  function handlerOf(filename: string): typeof loadFile {
+    // ts-node would get what the loader has compiled, and report that it lacks types.
+    if (Object.hasOwn(own, TS_NODE) && isTypeScript(filename)) return loadFile
+    const name = basename(filename)
+    for (let dot = name.indexOf('.', 1); dot !== -1; dot = name.indexOf('.', dot + 1)) {
+      const handler = Module._extensions[name.slice(dot)]
+      if (handler !== undefined) return handler
+    }
+    // A program in TypeScript really runs under tsx or the like, whose handlers keep its files from that of `.js`.
+    return (isTypeScript(filename) ? undefined : Module._extensions['.js']) ?? loadFile
+  }
+
   function loadFile(module: Module, filename: string): void {
     const code = codeOfFile(filename)
     if (code.format === 'commonjs') module._compile(code.source, filename, code)
     else if (code.format === 'json') module.exports = parseJson(code.source, filename)
     else if (code.format === 'shared') module.exports = code.exports
+    else if (module === own.mainModule) importMain(filename)
     else module.exports = host.requireModule(pathToFileURL(filename).href)
+  }
+
+  function importMain(filename: string): void {
+    own.mainModule = undefined
+    delete Module._cache[filename]
+    host.importMain(pathToFileURL(filename).href)
   }
 
   function requireFor(module: Module): unknown {
     const require = (request: string): unknown => module.require(request)
     const resolveRequest = (request: string, options?: { paths?: string[] }): string =>
       Module._resolveFilename(request, module, false, options)
-    resolveRequest.paths = (request: string): string[] | null =>
-      NodeModule.createRequire(module.filename).resolve.paths(request)
+    resolveRequest.paths = (request: string): string[] | null => Module._resolveLookupPaths(request, module)
     return Object.assign(require, {
       resolve: resolveRequest,
-      main,
+      main: own.mainModule,
       cache: Module._cache,
       extensions: Module._extensions,
     })
@@ -140,5 +187,6 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
   for (const name of Object.keys(NodeModule)) {
     if (!Object.hasOwn(Module, name)) Reflect.set(Module, name, Reflect.get(NodeModule, name))
   }
+  Module._initPaths()
   return Module
 }

@@ -15,26 +15,61 @@ const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= 
 )
 const CONDITIONS: ReadonlySet<unknown> = new Set(['default', 'node', 'module-sync', 'node-addons', ...USER_CONDITIONS])
 
+/** Where `require` looks, and what it appends to a name. */
+export interface Search {
+  /** For a specifier that is no path. By default, each `node_modules` above the parent. */
+  readonly folders?: readonly string[] | undefined
+  readonly extensions: readonly string[]
+}
+
+export const USUAL_SEARCH: Search = { extensions: ['.js', '.json', '.node'] }
+
+export function foldersOf({ folders }: Search, parent: string): readonly string[] {
+  return folders ?? [...ancestors(parent)].map((ancestor) => join(ancestor, 'node_modules'))
+}
+
 /** The file that `require` finds, if any. */
-export function locateRequired(specifier: string, parent: string): string | undefined {
-  const at = (path: string): string | undefined => completePath(path, specifier)
+export function locateRequired(specifier: string, parent: string, search: Search): string | undefined {
+  const at = (path: string): string | undefined => completePath(path, specifier, search.extensions)
   if (isPathSpecifier(specifier)) return at(resolve(dirname(parent), specifier))
   if (URL.canParse(specifier)) return undefined
+  const scope = packageScope(parent)
+  if (specifier.startsWith('#') && scope?.imports !== undefined) return locateRequiredImport(specifier, parent)
+  const { name, subpath } = splitSpecifier(specifier)
+  if (scope?.name === name && scope.exports !== undefined)
+    return existingFile(locateExport('require', scope, subpath, parent))
+  for (const folder of foldersOf(search, parent)) {
+    const owner = packageAt(join(folder, name))
+    if (owner?.exports !== undefined) return existingFile(locateExport('require', owner, subpath, parent))
+    const found = at(join(folder, specifier))
+    if (found !== undefined) return found
+  }
+  return undefined
+}
+
+function locateRequiredImport(specifier: string, parent: string): string | undefined {
   try {
-    return [fileURLToPath(locate('require', specifier, pathToFileURL(parent).href))].find(isFile)
+    return existingFile(locate('require', specifier, pathToFileURL(parent).href))
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code !== 'ERR_MODULE_NOT_FOUND' && code !== 'ERR_PACKAGE_IMPORT_NOT_DEFINED') throw error
-    // Unlike `import`, it also finds a single file in `node_modules`.
-    return [...ancestors(parent)].map((ancestor) => at(join(ancestor, 'node_modules', specifier))).find(Boolean)
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
+    return undefined
   }
 }
 
+function existingFile(url: URL): string | undefined {
+  return url.protocol === 'file:' ? [fileURLToPath(url)].find(isFile) : undefined
+}
+
 /** `require` tries extensions and a directory's main file, except on a target of `exports` or `imports`. */
-function completePath(path: string, specifier: string): string | undefined {
-  const extensions = /(?:^|\/)\.{0,2}$/.test(specifier) ? [] : ['', '.js', '.json', '.node']
-  const file = extensions.map((extension) => path + extension).find(isFile)
-  return file ?? [fileURLToPath(locateMain(packageAt(path) ?? { directory: path }))].find(isFile)
+function completePath(path: string, specifier: string, extensions: readonly string[]): string | undefined {
+  const endings = /(?:^|\/)\.{0,2}$/.test(specifier) ? [] : ['', ...extensions]
+  const file = endings.map((ending) => path + ending).find(isFile)
+  return file ?? existingFile(locateMain(packageAt(path) ?? { directory: path }, extensions))
+}
+
+function splitSpecifier(specifier: string): { readonly name: string; readonly subpath: string } {
+  const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
+  return { name, subpath: `.${specifier.slice(name.length)}` }
 }
 
 function within({ directory }: Package, subpath: string): URL {
@@ -58,26 +93,26 @@ export function locate(kind: Kind, specifier: string, parentUrl: string): URL {
 }
 
 function locatePackage(kind: Kind, specifier: string, parent: string): URL {
-  const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
-  const subpath = `.${specifier.slice(name.length)}`
+  const { name, subpath } = splitSpecifier(specifier)
   const scope = packageScope(parent)
   if (scope?.name === name && scope.exports !== undefined) return locateExport(kind, scope, subpath, parent)
-  for (const ancestor of ancestors(parent)) {
-    const directory = join(ancestor, 'node_modules', name)
+  const { extensions } = USUAL_SEARCH
+  for (const folder of foldersOf(USUAL_SEARCH, parent)) {
+    const directory = join(folder, name)
     if (!exists(directory)) continue
     const found = packageAt(directory) ?? { directory }
     if (found.exports !== undefined) return locateExport(kind, found, subpath, parent)
-    if (subpath === '.') return locateMain(found)
-    const completed = kind === 'require' ? completePath(join(directory, subpath), specifier) : undefined
+    if (subpath === '.') return locateMain(found, extensions)
+    const completed = kind === 'require' ? completePath(join(directory, subpath), specifier, extensions) : undefined
     return completed === undefined ? within(found, subpath) : pathToFileURL(completed)
   }
   throw loaderError('ERR_MODULE_NOT_FOUND', `Cannot find package '${name}' imported from ${parent}`)
 }
 
-function locateMain({ directory, main }: Package): URL {
+function locateMain({ directory, main }: Package, extensions: readonly string[]): URL {
   const start = join(directory, typeof main === 'string' ? main : 'index')
   const stems = [start, join(start, 'index'), join(directory, 'index')]
-  const candidates = [start, ...stems.flatMap((stem) => [`${stem}.js`, `${stem}.json`, `${stem}.node`])]
+  const candidates = [start, ...stems.flatMap((stem) => extensions.map((extension) => stem + extension))]
   return pathToFileURL(candidates.find(isFile) ?? start)
 }
 

@@ -4,7 +4,7 @@
  */
 import { presentNode, type SimulatedNode } from '../answers.ts'
 import { hostGlobals } from '../confinement/bindings.ts'
-import { presentProgram } from '../patching.ts'
+import { perProcess, presentProgram } from '../patching.ts'
 
 /** Registries that Node or the test runner may have created already. A new process starts without them. */
 const FOREIGN_REGISTRY = /^(?:undici\.|opentelemetry\.|signal-exit|graceful-fs\.|@reflect-metadata)/
@@ -25,6 +25,9 @@ const changedKeys = new WeakMap<object, ReadonlySet<string | symbol>>()
 const ownGlobals = new WeakMap<SimulatedNode, object>()
 /** By name: the getter installed on the real global object. Bound: the names of the globals that programs write. */
 const forwarders = new Map<string, () => unknown>()
+
+/** By id: the built-in modules that a program has loaded. */
+export const builtinsOf: (node: SimulatedNode) => Map<string, object> = perProcess(() => new Map())
 
 /** Whether a property exists only because of another process. */
 function isForeign(shared: object, key: string | symbol): boolean {
@@ -137,6 +140,12 @@ export function onGlobalReplaced(global: object, listener: () => void): void {
 export function changedJson(node: SimulatedNode, name: 'parse' | 'stringify'): JSON | undefined {
   const json = (ownGlobals.get(node) as { readonly JSON?: JSON } | undefined)?.JSON
   return json?.[name] === SHARED_JSON[name] ? undefined : json
+}
+
+/** What a program has assigned to an export of a built-in module, if anything. */
+export function changedBuiltin(node: SimulatedNode, id: string, name: string): unknown {
+  const view = builtinsOf(node).get(id)
+  return view !== undefined && changedKeys.get(view)?.has(name) === true ? Reflect.get(view, name) : undefined
 }
 
 /** A bare identifier is looked up on the real global object, which must therefore find the value of the process that is running. */

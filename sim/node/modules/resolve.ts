@@ -8,8 +8,7 @@ import { presentProgram } from '../patching.ts'
 import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { exists, isFile, realPath, throughLayer, writtenLayer } from './file-view.ts'
-import { locate, locateRequired } from './locate.ts'
-import { ancestors } from './packages.ts'
+import { foldersOf, locate, locateRequired, type Search, USUAL_SEARCH } from './locate.ts'
 import { isPathSpecifier, isTypeScript, resolveFromTypeScript, sourceFile, sourcesOf } from './typescript-paths.ts'
 import { reportToWatchMode } from './watch-mode.ts'
 
@@ -25,29 +24,44 @@ function cached(specifier: string, parent: string, find: () => string): string {
   return resolved
 }
 
-/** Returns a real path, or the name of a built-in module. */
-export function resolveRequire(specifier: string, parentPath: string, options?: { paths?: string[] }): string {
+/**
+ * Returns a real path, or the name of a built-in module. Node's own resolver knows only the usual search, so any other comes before
+ * it.
+ */
+export function resolveRequire(
+  specifier: string,
+  parentPath: string,
+  options?: { paths?: string[] },
+  search: Search = USUAL_SEARCH,
+): string {
   const layer = writtenLayer()
   // Relative ones start at the program's own working directory.
   const paths = Array.isArray(options?.paths) ? options.paths.map((path) => resolve(path)) : undefined
-  const byNode = (): string => NodeModule.createRequire(parentPath).resolve(specifier, paths ? { paths } : options)
+  const parents = paths?.map((path) => join(path, 'index.js')) ?? [parentPath]
+  const bySearch = (parent: string): string | undefined => {
+    const found = locateRequired(specifier, parent, search)
+    return found && realPath(found)
+  }
+  const amongRealFiles = (): string =>
+    (search === USUAL_SEARCH ? undefined : parents.map(bySearch).find(Boolean)) ??
+    NodeModule.createRequire(parentPath).resolve(specifier, paths ? { paths } : options)
   let missing: unknown
   try {
+    const context = search === USUAL_SEARCH ? parentPath : `${parentPath}\0${JSON.stringify(search)}`
     const found =
       options === undefined
-        ? cached(specifier, parentPath, () => resolveFromTypeScript(specifier, parentPath) ?? byNode())
-        : runHandler(byNode)
-    if (layer === undefined || !mayDiffer(layer, specifier, parentPath, found)) return found
+        ? cached(specifier, context, () => resolveFromTypeScript(specifier, parentPath) ?? amongRealFiles())
+        : runHandler(amongRealFiles)
+    if (layer === undefined || !mayDiffer(layer, specifier, parentPath, found, search)) return found
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error
     missing = error
   }
   const findsSources = runsTypeScript() && isPathSpecifier(specifier)
-  for (const parent of paths?.map((path) => join(path, 'index.js')) ?? [parentPath]) {
+  for (const parent of parents) {
     const found = throughLayer(layer, () => {
-      const written = layer && (resolveFromTypeScript(specifier, parent) ?? locateRequired(specifier, parent))
-      if (written !== undefined) return realPath(written)
-      return findsSources ? sourceFile(resolve(dirname(parent), specifier)) : undefined
+      const written = layer && (resolveFromTypeScript(specifier, parent) ?? bySearch(parent))
+      return written ?? (findsSources ? sourceFile(resolve(dirname(parent), specifier)) : undefined)
     })
     if (found !== undefined) return found
   }
@@ -59,7 +73,7 @@ export function resolveImport(specifier: string, parentUrl: string): string {
   const layer = writtenLayer()
   try {
     const found = cached(specifier, parentUrl, () => findImport(specifier, parentUrl, false))
-    if (layer === undefined || !mayDiffer(layer, specifier, parentUrl, found)) return found
+    if (layer === undefined || !mayDiffer(layer, specifier, parentUrl, found, USUAL_SEARCH)) return found
   } catch {
     // The second attempt throws the error that holds for this program.
   }
@@ -96,10 +110,9 @@ function findImport(specifier: string, parentUrl: string, findsSources: boolean)
 }
 
 const INSTALLED = /[\\/]node_modules[\\/]/
-const CANDIDATES = ['', '.js', '.json', `${sep}package.json`, `${sep}index.js`]
 
 /** Whether the host has changed the real result `found`, or written a file that would take precedence. Takes paths or URLs. */
-function mayDiffer(layer: Layer, specifier: string, parent: string, found: string): boolean {
+function mayDiffer(layer: Layer, specifier: string, parent: string, found: string, search: Search): boolean {
   if (!layer.isInUse || isBuiltin(found)) return false
   const pathOf = (name: string): string => (name.startsWith('file:') ? fileURLToPath(name) : name)
   if (layer.hasChanged(pathOf(found))) return true
@@ -107,6 +120,7 @@ function mayDiffer(layer: Layer, specifier: string, parent: string, found: strin
   if (INSTALLED.test(parent) && INSTALLED.test(found)) return false
   const starts = isPathSpecifier(pathOf(specifier))
     ? [resolve(dirname(pathOf(parent)), pathOf(specifier))]
-    : [...ancestors(pathOf(parent))].map((ancestor) => join(ancestor, 'node_modules', specifier))
-  return starts.some((start) => CANDIDATES.some((ending) => layer.hasChanged(start + ending)))
+    : foldersOf(search, pathOf(parent)).map((folder) => join(folder, specifier))
+  const endings = ['', ...search.extensions, `${sep}package.json`, `${sep}index.js`]
+  return starts.some((start) => endings.some((ending) => layer.hasChanged(start + ending)))
 }

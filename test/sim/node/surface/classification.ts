@@ -140,10 +140,10 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     limit: 'url',
   },
   module: {
-    harmless: `builtinModules isBuiltin globalPaths wrap wrapper SourceMap findSourceMap findPackageJSON stripTypeScriptTypes
+    harmless: `builtinModules isBuiltin wrap wrapper SourceMap findSourceMap findPackageJSON stripTypeScriptTypes
       syncBuiltinESMExports`,
-    simulated: 'Module createRequire enableCompileCache flushCompileCache getCompileCacheDir',
-    limit: 'register registerHooks runMain *SourceMapsSupport',
+    simulated: 'Module createRequire runMain globalPaths enableCompileCache flushCompileCache getCompileCacheDir',
+    limit: 'register registerHooks *SourceMapsSupport',
   },
   net: {
     harmless: 'BlockList SocketAddress isIP*',
