@@ -8,7 +8,7 @@ import type { Timer } from '../../src/surroundings.ts'
 import { sharedByCopies } from '../service/copies.ts'
 import { warnUnpatched } from '../service/guard/warn.ts'
 import type { NodeHost } from '../service/node.ts'
-import { inThisContext, presentOwner } from '../service/owner.ts'
+import { inThisContext, ownerOf, presentOwner } from '../service/owner.ts'
 
 /** How many processes there were so far, in all simulations. */
 let lives = 0
@@ -73,12 +73,26 @@ export class SimulatedNode {
     this.host.write(fd, text)
   }
 
+  /** The same callback, to be run by the event loop in the async context of now. */
+  later(then: () => void): () => void {
+    return inThisContext(() => this.runCallback(then))
+  }
+
+  /** Reports an error before the async context of the callback is left, since listeners for `uncaughtException` read their stores. */
+  runCallback(then: () => void): void {
+    try {
+      then()
+    } catch (cause) {
+      ownerOf(this).uncaught(cause)
+    }
+  }
+
   /** Calls back at the present time, after everything that is already due then. */
   soon(then: () => void): Timer {
     this.#count()
     if (++this.#immediates > MOST_IMMEDIATES) this.host.stuck(`has scheduled ${MOST_IMMEDIATES} immediate callbacks while no virtual time passed: wait with a timer instead`)
     const release = this.hold()
-    const timer = this.host.after(0, inThisContext(() => {
+    const timer = this.host.after(0, this.later(() => {
       release()
       then()
     }))

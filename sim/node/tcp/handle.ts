@@ -1,12 +1,15 @@
 /** What the stand-ins for libuv's TCP handles share. Node sets their `on…` functions and their owner. */
 import { AsyncResource } from 'node:async_hooks'
+import { ownerOf, runWithin } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import type { PrivateParts } from '../private-parts.ts'
+
+const newResource = (): AsyncResource => new AsyncResource('SIMULATEDTCP')
 
 export abstract class Handle {
   readonly node: SimulatedNode
   readonly parts: PrivateParts
-  readonly #resource = new AsyncResource('SIMULATEDTCP')
+  #resource = newResource()
   #hasRef = true
   #release: (() => void) | undefined
 
@@ -17,6 +20,16 @@ export abstract class Handle {
 
   getAsyncId(): number {
     return this.#resource.asyncId()
+  }
+
+  /** An HTTP agent calls it when it reuses the socket. From then on, callbacks run in the async context of the new request. */
+  asyncReset(): void {
+    this.#resource = runWithin(ownerOf(this.node), newResource)
+  }
+
+  /** The agent only passes it back to {@link Handle.asyncReset}. */
+  getProviderType(): number {
+    return 0
   }
 
   ref(): void {
@@ -45,9 +58,9 @@ export abstract class Handle {
     }
   }
 
-  /** Runs a callback of this handle, in the async context in which it was made. */
+  /** Runs a callback of this handle, in the async context in which it was made or reset. */
   protected enter(then: () => void): void {
-    this.node.host.call(() => this.#resource.runInAsyncScope(then))
+    this.node.host.call(() => this.#resource.runInAsyncScope(() => this.node.runCallback(then)))
   }
 
   /** The same, but after everything that is already due. */

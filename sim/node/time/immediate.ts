@@ -3,7 +3,6 @@
  * message would then never end. So the iterations of an unbroken loop take longer and longer: work that is split into a few thousand steps
  * is done within milliseconds, and a long wait costs one event for each virtual millisecond.
  */
-import { inThisContext } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
 import { perProcess } from '../patching.ts'
@@ -99,7 +98,7 @@ export class Immediate extends TimerHandle {
     super(node, queueOf(node).lastEventOutsidePoll !== node.host.process.scheduler.eventNumber)
     this.setPending(true)
     queueOf(node).add(
-      inThisContext(() => {
+      node.later(() => {
         if (this._destroyed) return
         this.close()
         callback.call(this)

@@ -1,6 +1,5 @@
 /** What `setTimeout` and `setInterval` return on a simulated host, and how they read their delay. */
 import type { Timer } from '../../../src/surroundings.ts'
-import { inThisContext } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
 import { markOutsidePoll } from './immediate.ts'
@@ -31,7 +30,7 @@ export class Timeout extends TimerHandle {
     super(node)
     this.#node = node
     this.#ms = ms
-    this.#fire = inThisContext(() => {
+    this.#fire = node.later(() => {
       this.#timer = undefined
       if (!this.#isIo) markOutsidePoll(node)
       try {

@@ -247,7 +247,7 @@ export class UdpHandle implements PortListener {
   }
 
   #enter(callback: () => void): void {
-    this.node.host.call(() => this.#resource.runInAsyncScope(callback))
+    this.node.host.call(() => this.#resource.runInAsyncScope(() => this.node.runCallback(callback)))
   }
 
   #isPeer({ host, port }: Address): boolean {
