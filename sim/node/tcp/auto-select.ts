@@ -2,8 +2,9 @@
  * `autoSelectFamily` for a name with several addresses: tries one after the other, alternating between the families. Node's own
  * implementation cannot be used, since it makes a real handle and a real timer for each attempt.
  */
-import dns, { type LookupAddress } from 'node:dns'
+import type { LookupAddress } from 'node:dns'
 import net from 'node:net'
+import { lookupOf } from '../dns/own-lookup.ts'
 import { mainGlobal } from '../realms.ts'
 import { Timeout } from '../time/timeout.ts'
 import { addressError, errno } from './errors.ts'
@@ -13,7 +14,7 @@ const MIN_ATTEMPT_MS = 10
 
 /** The same options, with a lookup that takes over from Node when it finds several addresses. */
 export function withAutoSelect(handle: SocketHandle, options: net.TcpSocketConnectOpts): net.TcpSocketConnectOpts {
-  const original = options.lookup ?? dns.lookup
+  const original = options.lookup ?? lookupOf(handle.node)
   if (typeof original !== 'function') return options
   const { socket } = handle
   const lookup: net.LookupFunction = (host, lookupOptions, done) => {

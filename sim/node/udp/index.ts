@@ -3,6 +3,7 @@ import dgram from 'node:dgram'
 import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { recordMaker } from '../confinement/objects.ts'
+import { withOwnLookup } from '../dns/own-lookup.ts'
 import { patchConstructor } from '../patching.ts'
 import { privateState } from '../private-state.ts'
 import { recordOrigin } from '../socket-origins.ts'
@@ -10,7 +11,7 @@ import { UdpHandle } from './handle.ts'
 
 interface SocketState {
   /** Null once the socket is closed. */
-  handle: { close(): void } | null
+  handle: { close(): void; lookup(...given: unknown[]): unknown } | null
 }
 
 const MULTICAST_METHODS: readonly string[] = [
@@ -49,13 +50,15 @@ function createSocket(
   const isAborted = options.signal?.aborted === true
   // The real handle has no file descriptor until it is bound, which it never is.
   const socket = runHandler(() =>
-    original(isAborted ? { ...options, signal: undefined } : options, listener),
+    withOwnLookup(node, () => original(isAborted ? { ...options, signal: undefined } : options, listener)),
   ) as dgram.Socket
   const state = stateOf(socket)
   const real = state.handle as NonNullable<SocketState['handle']>
   const handle = new UdpHandle(node, options)
-  for (const key of ['lookup', ...Object.getOwnPropertySymbols(real)]) Reflect.set(handle, key, Reflect.get(real, key))
-  state.handle = handle
+  for (const key of Object.getOwnPropertySymbols(real)) Reflect.set(handle, key, Reflect.get(real, key))
+  // Node 20 has read `dns.lookup` by now, and later versions read it for each name.
+  const { lookup } = real
+  state.handle = Object.assign(handle, { lookup: (...args: unknown[]) => withOwnLookup(node, () => lookup(...args)) })
   real.close()
   recordMaker(socket)
   recordOrigin(socket, 'The socket was opened')
