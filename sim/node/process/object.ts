@@ -51,10 +51,11 @@ function checkedExitCode(code: unknown): number {
 function programProperties(node: SimulatedNode, { entry, env, argv }: ResolvedProgram): object {
   const stdin: Readable = new Readable({ read: () => void node.soon(() => stdin.push(null)) })
   return {
-    env: createEnv(env),
+    env: createEnv(node.name, env),
     argv: [realProcess.execPath, fileURLToPath(entry), ...argv],
     argv0: 'node',
     execArgv: [],
+    mainModule: undefined,
     stdin: Object.assign(stdin, { fd: 0 }),
     stdout: createOutput(node, 1),
     stderr: createOutput(node, 2),
