@@ -39,7 +39,8 @@ export function answerTimers(): void {
     }
     replace(holder, 'clearImmediate', (original, self, [timer]) => {
       if (timer instanceof Immediate || (timer instanceof Timeout && CLEARS_ANY_TIMER)) timer.close()
-      else if (!(timer instanceof Timeout)) original.call(self, timer)
+      // Node 20 would count anything else as a cleared immediate, and then miss the simulator's next one.
+      else if ('_onImmediate' in Object(timer)) original.call(self, timer)
     })
   }
   patchTimerPromises()

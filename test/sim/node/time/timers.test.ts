@@ -96,3 +96,13 @@ describe('The timers of a simulated host', () => {
     expect(seen).toEqual(['immediate 1', 'timeout 2', 'interval 4', 'interval 4', 'sleep 5'])
   })
 })
+
+it.each(['clearImmediate', 'clearTimeout', 'clearInterval'])('%s ignores what is no timer', async (name) => {
+  const called: string[] = []
+  await alone(() => {
+    setImmediate(() => called.push('immediate'))
+    setTimeout(() => called.push('timeout'), 10)
+    for (const value of [{}, [], () => {}, 7, 'text', true, null, undefined]) globalThis[name](value)
+  })
+  expect(called).toEqual(['immediate', 'timeout'])
+})
