@@ -20,7 +20,7 @@ interface SearchMembers {
   readonly _resolveLookupPaths: (request: string, parent?: Parent | null) => string[] | null
 }
 
-const usual = { ...NodeModule } as unknown as SearchMembers & { readonly globalPaths: readonly string[] }
+const usual = NodeModule as unknown as SearchMembers & { readonly globalPaths: readonly string[] }
 const USUAL_EXTENSIONS = USUAL_SEARCH.extensions.join()
 
 /** Each `node_modules` from a directory upwards. */
