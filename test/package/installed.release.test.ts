@@ -60,6 +60,35 @@ describe('The installed package', () => {
     expect(await output(deployment.folder, process.execPath, file)).toBe('42\n')
   }, LIMIT_MS)
 
+  it('runs the protocol thread, and names its sources in a stack trace', async () => {
+    project.write('thread.mjs', `import { Cluster } from 'rollcall'
+      const cluster = new Cluster({ host: '127.0.0.1', port: 0, thread: true })
+      await cluster.start()
+      console.log(cluster.state)
+      await cluster.close()
+      try { new Cluster({ port: -1 }) } catch ({ stack }) { console.log(stack) }`)
+    const printed = await output(project.folder, process.execPath, '--enable-source-maps', 'thread.mjs')
+    expect(printed).toMatch(/^running\n.*rollcall.src.cluster.cluster\.ts:\d+/s)
+  }, LIMIT_MS)
+
+  it('searches on workers, with a program that imports it', async () => {
+    project.write('member.mjs', `import { Cluster } from 'rollcall'
+      await new Cluster({ seeds: 'm0,m1' }).start()`)
+    project.write('member.sim.mjs', `import 'rollcall/sim/node'
+      export default { members: 2, runs: 3, faults: ['loss'], program: () => ({ entry: 'member.mjs' }) }`)
+    const search = `import { checkProperty } from 'rollcall/sim'
+      const { runs } = await checkProperty(new URL('./member.sim.mjs', import.meta.url), { workers: 2 })
+      console.log(runs)`
+    expect(await project.program('search.mjs', search)).toBe(3)
+  }, LIMIT_MS)
+
+  it('has both commands, and workers for a swarm', async () => {
+    const command = (name: string, ...args: string[]): Promise<string> => output(project.folder, join(project.folder, 'node_modules/.bin', name), ...args)
+    expect(await command('rollcall', 'sim', '--help')).toContain('swarm')
+    const flags = ['--seeds', '1..2', '--shard', '1/1', '--members', '3..3', '--length', '5s', '--kinds', 'loss', '--workers', '2', '--json']
+    expect(JSON.parse(await command('rollcall-sim', 'swarm', ...flags))).toMatchObject({ worlds: 2, failures: [] })
+  }, LIMIT_MS)
+
   it('is there once in a process that loads it both ways', async () => {
     expect(await project.program('both.cjs', BOTH_WAYS)).toEqual([true, true, true, true])
   }, LIMIT_MS)

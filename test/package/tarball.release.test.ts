@@ -14,6 +14,15 @@ const THREAD = 'dist/src/net/thread/entry.js'
 /** The size that `npm pack` reports, and what this release adds on purpose: the CommonJS copy. */
 const LAST_TARBALL = { release: '0.14', bytes: 3_900_389, acceptedBytes: 0 }
 
+const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
+
+/** The modules or declarations that a built file imports. */
+function neededBy(path: string): readonly string[] {
+  const ending = path.endsWith('.js') ? '.js' : '.d.ts'
+  const needed = path === THREAD ? [] : [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
+  return needed.map((other) => posix.join(posix.dirname(path), other) + ending)
+}
+
 describe('The tarball', () => {
   const project = new Project()
   let paths: readonly string[] = []
@@ -55,9 +64,9 @@ describe('The tarball', () => {
 
   it('holds every file that the manifest points to', () => {
     type Target = string | { readonly [condition: string]: Target }
-    const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, Target>> }
+    const { exports, bin } = JSON.parse(read('package.json')) as Readonly<Record<'exports' | 'bin', Target>>
     const filesOf = (target: Target): string[] => (typeof target === 'string' ? [target] : Object.values(target).flatMap(filesOf))
-    const targets = filesOf(exports)
+    const targets = [exports, bin].flatMap(filesOf)
     expect(targets.length).toBeGreaterThanOrEqual(5)
     expect(targets.map((target) => target.replace('./', '')).filter((target) => !paths.includes(target))).toEqual([])
   })
@@ -80,11 +89,6 @@ describe('The tarball', () => {
   })
 
   it('holds every module that another one needs, and exactly the declarations that its entries lead to', () => {
-    const neededBy = (path: string): readonly string[] => {
-      const ending = path.endsWith('.js') ? '.js' : '.d.ts'
-      const needed = path === THREAD ? [] : [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
-      return needed.map((other) => posix.join(posix.dirname(path), other) + ending)
-    }
     const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly types?: string }>> }
     const reached = new Set(Object.values(exports).flatMap(({ types }) => (types === undefined ? [] : [posix.normalize(types)])))
     for (const path of reached) if (paths.includes(path)) for (const other of neededBy(path)) reached.add(other)
@@ -94,12 +98,30 @@ describe('The tarball', () => {
     expect(paths.filter((path) => /^dist\/.*\.d\.ts$/.test(path) && !reached.has(path))).toEqual([])
   })
 
+  it('holds every module that is started by its path', () => {
+    const sources = paths.filter((path) => /^(?:src|sim)\/.*\.ts$/.test(path))
+    const started = sources.flatMap((path) => {
+      const code = read(path).replace(/^ *(?:\/\*)?\*.*/gm, '')
+      const names = [...code.matchAll(/(?:new URL\('([^']+)\.js|moduleUrl\('([^']+))', import\.meta\.url\)/g)]
+      return names.map(([, worker, program]) => posix.join('dist', posix.dirname(path), `${worker ?? program}.js`))
+    })
+    expect(started).toEqual(expect.arrayContaining(['dist/sim/parallel/property-worker.js', 'dist/sim/backends/redis/server/main.js']))
+    expect(started.filter((path) => !paths.includes(path))).toEqual([])
+  })
+
+  it('holds a module without code of its own only if it is an entry or another one imports it', () => {
+    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path))
+    const imported = new Set(modules.flatMap(neededBy))
+    const unused = modules.filter((path) => !imported.has(path) && !read('package.json').includes(`"./${path}"`))
+    expect(unused.filter((path) => onlyForwards(path) || read(path).startsWith('export {};'))).toEqual([])
+    expect(paths.filter((path) => path.endsWith('.js.map') && !paths.includes(path.slice(0, -'.map'.length)))).toEqual([])
+  })
+
   it('holds the licence of the package that is embedded in the thread', () => {
     expect(read(THREAD)).toContain(read('node_modules/msgpackr/LICENSE'))
   })
 
   it('holds a source map for every module with code of its own, and the source that it points to', () => {
-    const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
     const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== THREAD && !onlyForwards(path))
     expect(modules.filter((path) => !read(path).includes(`sourceMappingURL=${posix.basename(path)}.map`))).toEqual([])
     const maps = modules.map((path) => `${path}.map`)
