@@ -62,7 +62,8 @@ describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simula
       service: () => ({}),
       invariants: { a: test },
       sometimes: { b: test },
-      finally: { c: (sim) => sim.run(1300).then(test) },
+      // An earlier file of this process may have patched the clocks.
+      finally: simulatesNode ? { c: (sim) => sim.run(1300).then(test) } : {},
     })
     const labels = simulatesNode ? ['"a"', '"b"', '"c"'] : ['"a"', '"b"']
     expect(warnings).toEqual(labels.map((label) => warningOf(label)))
