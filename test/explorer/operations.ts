@@ -1,6 +1,6 @@
 /** What happens to a cluster every day. The first two hosts are the seeds, and the first three vote on the lease. */
 import { ORDINARY_KEY } from '../ordinary.ts'
-import { isRunning, type World } from './world.ts'
+import { hasEnded, type World } from './world.ts'
 
 export interface Operation {
   /** The number of hosts that are not there beforehand. */
@@ -22,13 +22,13 @@ const ROTATION = [
   { method: 'remove', key: ORDINARY_KEY, stored: [NEW_KEY] },
 ] as const
 
-/** Updates the stored keys first. Members take a step one after another, and all take it before the next begins. */
+/** Updates the stored keys first. Members take a step one after another, and the next waits for all that still send. */
 function rotate(world: World, [step, ...rest]: readonly (typeof ROTATION)[number][] = ROTATION): void {
   if (step === undefined) return
   world.storedKeys = step.stored
-  const behind = new Set(world.running)
+  const behind = new Set(world.processes)
   const check = (): void => {
-    if ([...behind].some(isRunning)) world.after(25, check)
+    if (![...behind].every(hasEnded)) world.after(25, check)
     else world.after(25 + world.roundTripMs, () => rotate(world, rest))
   }
   for (const [index, process] of world.running.entries()) {

@@ -55,6 +55,10 @@ const indexOf = (host: string): number => Number(host.slice(1))
 
 export const isRunning = (process: Process): boolean => process.leftAt === undefined && process.failedAt === undefined
 
+/** A process that is leaving has not ended yet. */
+export const hasEnded = ({ failedAt, cluster }: Process): boolean =>
+  failedAt !== undefined || cluster.state === 'closed'
+
 export class World extends EventEmitter<{ process: [Process]; gain: [Process, token: number] }> {
   readonly sim: Simulation<undefined, Metadata>
   readonly setUp: SetUp
@@ -142,8 +146,7 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
 
   /** Whether the host has a process, which may be leaving. */
   hasProcess(host: string): boolean {
-    const { failedAt, cluster } = this.processOn(host)
-    return failedAt === undefined && cluster.state !== 'closed'
+    return !hasEnded(this.processOn(host))
   }
 
   /** Registers the first processes. They start with the first run. */
@@ -274,8 +277,8 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
 
   #compete(process: Process): void {
     const voters = this.voters.map((host) => this.setUp.nameOf!(indexOf(host)))
-    // Under `lan`, that is the default.
-    const leaseMs = 4 * this.setUp.probeIntervalMs
+    // Half the default under `lan`, as in the example of lease.md. A brief stall then ends a term.
+    const leaseMs = 2 * this.setUp.probeIntervalMs
     process.lease = process.cluster.lease('job', { voters, leaseMs })
     process.lease.on('gain', ({ token }) => void this.emit('gain', process, token))
   }
