@@ -21,7 +21,7 @@ process.once('SIGTERM', async () => {
   server.close(() => cluster.leave().then(() => redis.disconnect()))
 })
 
-cluster.start().catch(() => {}) // `closed` reports a failure
+cluster.start().catch(console.error) // `closed` ends the process
 void cluster.closed.then((error) => {
   if (error === undefined) return
   console.error(error)

@@ -1,5 +1,5 @@
 /** The stack of a rejection names the function that made the call. */
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { UNREAD_LIMIT } from '../../src/cluster/listeners.ts'
 import { ItemStream } from '../../src/client/stream.ts'
 import { Cluster, RollcallError } from '../../src/index.ts'
@@ -153,13 +153,7 @@ it('a successful call captures no stack', async () => {
   const { town, api, worker, pool } = await pair()
   worker.on('message', ({ reply }) => reply('done'))
   const calls = () => Promise.all([api.ask('worker', 1), pool().run(() => 'done'), api.waitFor(2)])
-  const { captureStackTrace } = Error
-  let captures = 0
-  Error.captureStackTrace = () => void captures++
-  try {
-    expect(await town.settled(calls())).toEqual(['done', 'done', api.members()])
-  } finally {
-    Error.captureStackTrace = captureStackTrace
-  }
-  expect(captures).toBe(0)
+  using capture = vi.spyOn(Error, 'captureStackTrace')
+  expect(await town.settled(calls())).toEqual(['done', 'done', api.members()])
+  expect(capture).not.toHaveBeenCalled()
 })

@@ -121,7 +121,7 @@ describe('A member that has still not joined', () => {
     records = pods.map((pod) => `${pod}:8080`)
     await sim.run(LONG_MS)
     const later = sim.warnings.filter(({ atMs }) => atMs > 9700)
-    expect(later.map(({ name }) => name).sort()).toEqual(pods.toSorted())
+    expect(later.map(({ name }) => String(name)).sort()).toEqual(pods.toSorted())
     for (const { code, message } of later) {
       expect(code).toBe('ROLLCALL_NO_SEED')
       expect(message).toMatch(LATE)
@@ -199,30 +199,29 @@ describe('A placeholder key', () => {
   const PLACEHOLDER = Buffer.from('change-me-change-me-change-me-00')
   const RANDOM = Buffer.from('9f3cfbe0d17a42c86b5eff0813a7d4926c01bef5287d3e9a40c6f1b85d72e3a9', 'hex')
 
-  const forms = (key) => [
-    ['a value', 0, { keys: key }],
-    ['an array', 1, { keys: [ORDINARY_KEY, key] }],
-    ['a function', 0, { keys: () => key }],
-    ['an async function', 1, { keys: async () => [ORDINARY_KEY, key] }],
-    [
-      'a later call of a function',
-      1,
-      {
-        keys: (
-          (keys) => () =>
-            keys.length > 1 ? keys.shift() : keys[0]
-        )([[ORDINARY_KEY], [ORDINARY_KEY, key]]),
-      },
-    ],
-    ['add()', 1, { keys: ORDINARY_KEY }, async (cluster) => (cluster.keys.add(key), cluster.keys.use(key))],
-  ]
+  /** Each has the key at `index`. */
+  const forms = (key) => {
+    const reads = [[ORDINARY_KEY], [ORDINARY_KEY, key]]
+    const add = async ({ keys }) => {
+      keys.add(key)
+      keys.use(key)
+    }
+    return [
+      { form: 'a value', index: 0, keys: key },
+      { form: 'an array', index: 1, keys: [ORDINARY_KEY, key] },
+      { form: 'a function', index: 0, keys: () => key },
+      { form: 'an async function', index: 1, keys: async () => [ORDINARY_KEY, key] },
+      { form: 'a later call of a function', index: 1, keys: () => (reads.length > 1 ? reads.shift() : reads[0]) },
+      { form: 'add()', index: 1, keys: ORDINARY_KEY, use: add },
+    ]
+  }
 
-  it.each(forms(PLACEHOLDER))('warns once from %s', async (_, index, options, use = undefined) => {
-    const { warnings } = await warningsOf(options, use)
+  it.each(forms(PLACEHOLDER))('warns once from $form', async ({ index, keys, use }) => {
+    const { warnings } = await warningsOf({ keys }, use)
     expect(warnings).toEqual([expect.stringContaining(`ROLLCALL_KEY keys[${index}] is 32 bytes of text`)])
   })
 
-  it.each(forms(RANDOM))('is not seen in random bytes from %s', async (_, _index, options, use = undefined) => {
-    expect((await warningsOf(options, use)).warnings).toEqual([])
+  it.each(forms(RANDOM))('is not seen in random bytes from $form', async ({ keys, use }) => {
+    expect((await warningsOf({ keys }, use)).warnings).toEqual([])
   })
 })
