@@ -35,7 +35,7 @@ export class Rig {
       gossip: { push: (to, name) => this.pushed.push([to, name]) },
       greetings: {
         repairs,
-        seeds: { start() {} },
+        seeds: { start() {}, onList() {} },
         onlySelf: false,
         isBack: () => false,
         markSettled: (now) => repairs.onJoined(now),
