@@ -1,5 +1,7 @@
 /**
  * Firewall rules cause a partial partition among real processes: `node dist/test/programs/hosts/partial.js [--case NAME]`.
+ * The example gateway must avoid the service that it cannot reach, and use it again after the repair. Members must warn once, and
+ * set and clear `indirect`, also with the thread and beside members of 0.9.
  * It needs the git history, to build 0.9. Times are printed and not judged, so that a busy machine fails nothing.
  */
 import assert from 'node:assert/strict'

@@ -1,4 +1,7 @@
-/** What `start()` and `join` report to real processes in network namespaces: `node dist/test/programs/hosts/starts.js [word]`. */
+/**
+ * What `start()` and `join` report to real processes in network namespaces: `node dist/test/programs/hosts/starts.js [word]`.
+ * A restarted member's `join` handlers must reach their peers, and one behind a load balancer must start with the whole list.
+ */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,7 +1,7 @@
 /**
  * What one broken backend of four costs the example gateway, HAProxy and a pool, as real processes:
  * `node dist/test/programs/routing/main.js`. Needs root, `ip`, `nft`, `haproxy`, the git history and an idle machine.
- * The exit status is 1 if the gateway misses a limit.
+ * The exit status is 1 if the gateway loses over 8 of 800 requests, or does not use the backend within 15 s of its repair.
  *
  * --faults A,B     Only these faults. Each takes about half a minute.
  * --runs N         Prints the medians of N runs. Default: 1.

@@ -2,6 +2,8 @@
  * Gives the same rules to nftables and to the simulator. Both must have the connections, lists and marks that the case expects:
  * `node dist/test/programs/hosts/firewalls/main.js [--case NAME] [--seed 1]`. It needs root, and mostly waits, for about two minutes.
  *
+ * The rules drop, reject, keep state or block one protocol, in one direction and in both. Idle UDP flows must expire alike.
+ *
  * In the output, `from a` gives a new TCP connection and then a new UDP flow. `a>b` means that `a` lists, marks or reaches `b`.
  * Times and removals are printed and not judged.
  */

@@ -1,7 +1,8 @@
 /**
  * What partial and shared faults among five backends cost a pool, HAProxy and nginx, on real sockets:
  * `node dist/test/programs/routing/partial/main.js`. Needs root, `ip`, `nft`, `haproxy`, `nginx` and an idle machine.
- * It takes about two minutes on two cores. The exit status is 1 if the pool misses a limit.
+ * It takes about two minutes on two cores. The exit status is 1 if the pool misses a limit: 25, 2, 6, 2 and 0 %, in the
+ * order of the table in benchmarks.md.
  *
  * --faults A,B      Only these faults. Default: those with a limit.
  * --runs N          Prints the medians of N runs, each with other arrivals. Default: 3.
