@@ -8,6 +8,7 @@ export interface Packet {
   readonly at: number
   readonly from: string
   readonly to: string
+  readonly kind: string | undefined
 }
 
 export interface Fault {
@@ -37,6 +38,18 @@ function onPacket(name: string, inject: Fault['inject']): Fault {
 function onLink(name: string, inject: Fault['inject']): Fault {
   const { effect } = onPacket(name, inject)
   return { inject, effect: (world, packet) => (packet.from === packet.to ? undefined : effect(world, packet)) }
+}
+
+/** Only a probe notices a closed port. Gossip or a ballot to one has the same effect whether it arrives or not. */
+function unlessUnread({ effect, inject }: Fault): Fault {
+  const isUnread = (world: World, { to, kind = '' }: Packet): boolean =>
+    /^(?:gossip|lease)/.test(kind) && !world.hasProcess(to)
+  return { inject, effect: (world, packet) => (isUnread(world, packet) ? undefined : effect(world, packet)) }
+}
+
+function lose(world: World): PacketVerdict {
+  world.packets.lost++
+  return 'drop'
 }
 
 function delay(world: World, delayMs: number): PacketVerdict {
@@ -79,14 +92,11 @@ function atEnd(end: 'from' | 'to', name: string, { applies, waitsForTurn, inject
 }
 
 const NETWORK_FAULTS = {
-  drop: onPacket('drop', (world) => {
-    world.packets.lost++
-    return 'drop'
-  }),
+  drop: unlessUnread(onPacket('drop', lose)),
   /** The packet arrives just after a handshake has repeated it. */
   slow: onPacket('slow', (world) => delay(world, 1.2 * world.setUp.requestTimeoutMs)),
   late: onPacket('late', (world) => delay(world, longMs(world))),
-  duplicate: onLink('duplicate', (world, { from, to }) => world.duplicate(from, to)),
+  duplicate: unlessUnread(onLink('duplicate', (world, { from, to }) => world.duplicate(from, to))),
   cut: onLink('cut', (world, { from, to }) => world.cut(from, to, longMs(world))),
 }
 

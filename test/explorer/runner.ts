@@ -121,7 +121,7 @@ function inject(world: World, plan: readonly Injection[], nextFaults: readonly F
   world.sim.on('packet', (sent) => {
     world.onPacket(sent)
     const { from, to, kind, bytes } = sent
-    const packet: Packet = { number: count++, at: world.now, from, to }
+    const packet: Packet = { number: count++, at: world.now, from, to, kind }
     const planned = plan[world.faultCount]
     const fault = planned?.packet === packet.number ? planned.fault : undefined
     world.log?.(`    ${packet.number}: ${kind} ${from} > ${to}, ${bytes.length} bytes${fault ? `: ${fault}` : ''}`)

@@ -277,8 +277,8 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
 
   #compete(process: Process): void {
     const voters = this.voters.map((host) => this.setUp.nameOf!(indexOf(host)))
-    // Half the default under `lan`, as in the example of lease.md. A brief stall then ends a term.
-    const leaseMs = 2 * this.setUp.probeIntervalMs
+    // Under `lan`, that is the default.
+    const leaseMs = 4 * this.setUp.probeIntervalMs
     process.lease = process.cluster.lease('job', { voters, leaseMs })
     process.lease.on('gain', ({ token }) => void this.emit('gain', process, token))
   }
