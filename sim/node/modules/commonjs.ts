@@ -1,6 +1,6 @@
 /** `require` for one process. It goes through the same members of `Module` as Node's, because instrumentation and alias packages patch them. */
 import { isBuiltin } from 'node:module'
-import { basename, dirname, resolve } from 'node:path'
+import { basename, dirname, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, type DynamicImport } from './compile.ts'
@@ -64,7 +64,9 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     static createRequire = (location: string | URL): unknown => {
       // Node validates the argument.
       NodeModule.createRequire(location)
-      const filename = String(location).startsWith('file:') ? fileURLToPath(location) : String(location)
+      const path = String(location).startsWith('file:') ? fileURLToPath(location) : String(location)
+      // As in Node, a directory stands for a file in it.
+      const filename = path.endsWith('/') || path.endsWith(sep) ? `${path}noop.js` : path
       return requireFor(place(new Module(filename), filename))
     }
 

@@ -86,6 +86,9 @@ it.each(
       Module._nodeModulePaths = (from) => [join(__dirname, 'src'), ...usual(from)]
       show('settings', './lib/asks')
       console.log(Module.createRequire(__filename)('both'), basename(require.resolve('both', { paths: ['.'] })))`,
+    'createRequire gets a directory': `require.extensions['.yaml'] = () => {}
+      const inLib = Module.createRequire(join(__dirname, 'lib') + '/')
+      console.log(inLib('./last'), inLib.resolve.paths('last')[0] === join(__dirname, 'lib', 'node_modules'))`,
     'Module._resolveLookupPaths is replaced': `const usual = Module._resolveLookupPaths
       Module._resolveLookupPaths = (request, parent) => [...usual(request, parent), join(__dirname, 'lib')]
       show('last')`,
