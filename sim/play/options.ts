@@ -18,7 +18,7 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
   /**
    * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options,
    * metadata and messages are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless
-   * a signal preceded it. Default: none.
+   * it was told to stop, as by SIGTERM or SIGINT. Default: none.
    */
   readonly program?: SimulationOptions<M, S>['program']
   /**

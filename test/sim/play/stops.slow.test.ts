@@ -46,6 +46,7 @@ const NAMED = { graceMs: 30_011 }
 const WARNINGS = {
   lost: /m1 .* without being told to stop, and stayed down/,
   killed: /m1 still ran .* after SIGTERM, and was killed/,
+  unclean: /m1 exited with code 1 when it was told to stop \(stdout: handed over/,
   spared: /the scenario passes only/,
 }
 const kindsOf = (lines) =>
@@ -69,9 +70,9 @@ describe('The end of a process', () => {
   const TABLE = [
     // asked, drains, grace periods, and the verdict for each of ENDS
     [false, [SHORT, LONG, OVERDUE], BOTH, [['lost'], 'crash', 'crash', ['lost'], []]],
-    [true, [SHORT, LONG], BOTH, [[], [], 'crash', [], ['killed']]],
+    [true, [SHORT, LONG], BOTH, [[], ['unclean'], 'crash', [], ['killed']]],
     [true, [OVERDUE], ['named'], ['safety', 'safety', 'safety', 'safety', 'safety']],
-    [true, [OVERDUE], ['default'], [['spared'], ['spared'], 'crash', ['spared'], ['killed', 'spared']]],
+    [true, [OVERDUE], ['default'], [['spared'], ['spared', 'unclean'], 'crash', ['spared'], ['killed', 'spared']]],
   ]
   const rows = TABLE.flatMap(([asked, drains, graces, verdicts]) =>
     drains.flatMap((ms) =>
@@ -122,6 +123,7 @@ describe('The end of a process', () => {
     ['SIGHUP', ''],
     ['SIGHUP', "process.once('SIGHUP', () => process.kill(process.pid, 'SIGHUP'))"],
     ['SIGINT', "process.on('SIGINT', () => process.exit(130))"],
+    ['SIGUSR2', "process.on('SIGUSR2', () => process.exit(140))"],
   ])('is asked for by %s with %j', async (signal, source) => {
     const onSimulation = (sim) => sim.at(1013, () => sim.signal('m1', signal))
     const asked = (sim) => sim.hosts.filter((host) => sim.process(host).stopRequested).join() === 'm1'
@@ -314,6 +316,15 @@ describe('A replica that ends unasked and stays down', () => {
   ])('is not a finished job with %s', async (_, settings, source) => {
     const program = programOf(`if (host === 'm1') { ${source} }`, (name) => (name === 'm1' ? settings : {}))
     expect([await outcomeOf([], { program }), warnings]).toEqual([{ ok: true }, []])
+  })
+
+  it.each([
+    ['a flag', (name) => (name === 'm1' ? '1' : '0'), []],
+    ['an ID', (name) => name.slice(1), ['lost']],
+  ])('tells a job from a replica by %s', async (_, valueOf, expected) => {
+    const program = programOf("if (host === 'm1') process.exit()", (name) => ({ env: { VALUE: valueOf(name) } }))
+    await outcomeOf([], { program })
+    expect(kindsOf(warnings)).toEqual(expected)
   })
 
   it('is not one that comes back', async () => {
