@@ -1,10 +1,12 @@
-import { setImmediate as nextEvent } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { Database } from '../../../../sim/backends/postgres/server/database.ts'
 import { Executor } from '../../../../sim/backends/postgres/server/executor.ts'
 import { Session } from '../../../../sim/backends/postgres/server/session.ts'
 import { TestClient } from '../../../../sim/backends/postgres/server/test-client.ts'
 import { messageOf, queryMessage, SERVER, STATUS } from '../../../../sim/backends/postgres/server/wire.ts'
+
+/** A tick that a microtask schedules runs when no microtask is left. */
+const afterMicrotasks = () => new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
 
 const SQL = "INSERT INTO orders VALUES (1); NOTIFY orders, 'new'"
 
@@ -38,9 +40,9 @@ it.each([
   database.clients.set(1, { notify })
   void commit(database).then(acknowledge)
   void database.turns.take().then(startNext)
-  await nextEvent()
+  await afterMicrotasks()
   expect(counts()).toEqual([0, 0, 0])
   for (const save of saves) save()
-  await nextEvent()
+  await afterMicrotasks()
   expect(counts()).toEqual([1, 1, 1])
 })
