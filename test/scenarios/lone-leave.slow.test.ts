@@ -72,3 +72,14 @@ describe('D1 A lone seed whose newcomer has died before its validation', () => {
     expect(sim.now - began).toBeLessThan(times.withinMs)
   })
 })
+
+it.each([[[SEED]], [[SEED, OTHER]]])(
+  'D1 Under wan, a dead newcomer delays a leave among %j by half a second',
+  async (members) => {
+    await using sim = await justJoined({ profile: 'wan', members, losesAck: true })
+    sim.vanish(NEWCOMER)
+    const began = sim.now
+    expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+    expect(sim.now - began).toBeLessThan(501)
+  },
+)

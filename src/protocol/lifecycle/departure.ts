@@ -44,6 +44,9 @@ const FLUSH_RESERVE_MS = 100
 /** The acks get so many round trips, which allows for jitter. */
 const RESERVED_ROUND_TRIPS = 1.5
 
+/** The longest wait for a newcomer's ack. It covers a round trip across the world, and a dead newcomer costs a leave no more. */
+const NEWCOMER_WAIT_MS = 500
+
 /** Probe intervals after which one ack is enough. */
 const PATIENCE_INTERVALS = 2
 
@@ -113,7 +116,7 @@ export class Departure {
     this.#lingersUntil = () => lingersUntil(this.#patienceMs)
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
-    this.#newcomerUntil = Math.min(parts.proofs.ackExpectedUntil, this.#deadline - flushReserveMs(timeoutMs))
+    this.#newcomerUntil = Math.min(parts.proofs.ackExpectedUntil, now + NEWCOMER_WAIT_MS, this.#deadline - flushReserveMs(timeoutMs))
     this.#nextAt = now
     this.#untold = shuffle(parts.random, [...parts.members.peers])
     this.#peersAtFirst = this.#untold.length
