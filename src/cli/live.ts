@@ -7,7 +7,7 @@ import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, removalLines } from './removals.ts'
 import { partialLines } from './survey/links.ts'
-import { omittedLines, unreachedLines } from './survey/reach.ts'
+import { omittedLines, unreachedLines } from './survey/unreached.ts'
 import { splitLines, type Unreached } from './survey/sides.ts'
 import { columns, duration, jsonText, print, printWrapped, widthOf } from './text.ts'
 

@@ -12,7 +12,7 @@ import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, type Removal, removalLines } from './removals.ts'
 import { clock, type Happened, type Screen, screenLines, type Watched } from './screen.ts'
 import { partialLines } from './survey/links.ts'
-import { omittedLines, unreachedLines } from './survey/reach.ts'
+import { omittedLines, unreachedLines } from './survey/unreached.ts'
 import { splitLines } from './survey/sides.ts'
 import { counted, jsonText, type Output, print, printWrapped } from './text.ts'
 

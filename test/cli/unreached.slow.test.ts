@@ -1,6 +1,6 @@
 /** The commands judge a cluster behind published ports by what its members reach, wherever they run. */
 import { expect, it } from 'vitest'
-import { omittedBy, unreachedLines } from '../../src/cli/survey/reach.ts'
+import { omittedBy, unreachedLines } from '../../src/cli/survey/unreached.ts'
 import { survey } from '../../src/cli/survey/survey.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { sample } from '../full.ts'

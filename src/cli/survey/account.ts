@@ -10,10 +10,10 @@ import {
 import { HISTORY_LIMITS } from '../../layers/history/log.ts'
 import { KINDS } from '../../layers/index.ts'
 import { type Address, addressText, type Claim, type Sequence, startOf } from '../../protocol/types.ts'
-import { stallTimer } from '../../runtime/stall-timer.ts'
-import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
+import type { Surroundings } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { newSender } from '../targets.ts'
+import { Exchange } from './exchange.ts'
 import type { ListOptions } from './list-request.ts'
 import { type Account, isRemoval, type Observation } from './observation.ts'
 
@@ -42,7 +42,7 @@ const PADDING_RESERVE = 2
 
 export class AccountRequest {
   readonly #member: Claim
-  readonly #to: Address
+  readonly #exchange: Exchange
   readonly #options: AccountOptions
   readonly #scope: Scope
   readonly #codec: WireCodec
@@ -54,16 +54,12 @@ export class AccountRequest {
   #isComplete = false
   #offset = 0
   #sequence = 0
-  #transport: Transport | undefined
-  #retry: Timer | undefined
-  #timeout: Timer | undefined
-  #settle: () => void = () => {}
 
   constructor(member: Claim, to: Address, options: AccountOptions, scope: Scope = 'all') {
     const { cluster, keys, surroundings } = options
     const ring = newRing({ cluster, keys, sealing: keys.length > 0 ? 'require' : 'accept' }, surroundings)
     this.#member = member
-    this.#to = to
+    this.#exchange = new Exchange(to, surroundings)
     this.#options = options
     this.#scope = scope
     this.#codec = new WireCodec({ cluster, ring, kinds: KINDS })
@@ -71,27 +67,10 @@ export class AccountRequest {
 
   /** Whether the member has replied. */
   async run(): Promise<boolean> {
-    const { surroundings } = this.#options
-    const done = new Promise<void>((resolve) => {
-      this.#settle = () => {
-        surroundings.handedOver()
-        resolve()
-      }
-    })
-    try {
-      this.#transport = await surroundings.bind(
-        { host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
-        { datagram: (_, bytes) => this.#onDatagram(bytes), trouble: () => this.#settle() },
-      )
-    } catch {
-      return false // this machine lacks that address family
-    }
-    this.#requestPage()
-    await done
-    this.#sequence = -1
-    this.#timeout?.cancel()
-    this.#retry?.cancel()
-    await this.#transport.close()
+    await this.#exchange.run(
+      () => this.#requestPage(),
+      (bytes) => this.#onDatagram(bytes),
+    )
     return this.#pages > 0
   }
 
@@ -125,8 +104,7 @@ export class AccountRequest {
 
   #requestPage(): void {
     const { surroundings, patienceMs } = this.#options
-    this.#timeout?.cancel()
-    this.#timeout = stallTimer(surroundings, patienceMs, this.#settle, { unref: false })
+    this.#exchange.after('timeout', patienceMs, () => this.#exchange.end())
     this.#sequence = surroundings.randomness('nonce').uint32()
     this.#send()
   }
@@ -146,9 +124,8 @@ export class AccountRequest {
     if (this.#pages === 0) this.#firstAttempts++
     const spareBytes = this.#firstAttempts > FULL_SIZE_ATTEMPTS ? SHORTENED_BY : PADDING_RESERVE
     const message = { ...bare, paddingBytes: this.#codec.roomFor(sender, bare) - spareBytes }
-    this.#transport?.send(this.#to, this.#codec.encode({ sender, message, updates: [] }))
-    this.#retry?.cancel()
-    this.#retry = this.#options.surroundings.timer(RETRY_MS, () => this.#send(), { unref: false })
+    this.#exchange.send(this.#codec.encode({ sender, message, updates: [] }))
+    this.#exchange.after('retry', RETRY_MS, () => this.#send())
   }
 
   #onDatagram(bytes: Uint8Array): void {
@@ -167,7 +144,6 @@ export class AccountRequest {
     this.#isComplete = !hasMore
     const wantsMore = this.#scope === 'all' || items.every(({ cause }) => cause === INDIRECT)
     if (++this.#pages < MOST_PAGES && hasMore && wantsMore) return this.#requestPage()
-    this.#sequence = -1
-    this.#settle()
+    this.#exchange.end()
   }
 }

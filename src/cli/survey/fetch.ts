@@ -13,7 +13,7 @@ import type { Subject } from '../why/subject.ts'
 import { discoveredSeeds } from './discovered.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
-import { withoutBrokenLinks } from './reach.ts'
+import { withoutBrokenLinks } from './unreached.ts'
 import type { Sides, Unreached } from './sides.ts'
 import { type SeedAddresses, type Survey, survey } from './survey.ts'
 

@@ -8,12 +8,12 @@ import { realSurroundings } from '../../net/surroundings.ts'
 import { ListClient } from '../../protocol/lists/list-client.ts'
 import { profileSettings } from '../../protocol/settings/settings.ts'
 import type { Address, Claim, Instant, Life, Message, Nonce } from '../../protocol/types.ts'
-import { stallTimer } from '../../runtime/stall-timer.ts'
-import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
+import type { Surroundings } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import type { RingKey } from '../../wire/key-ring.ts'
 import { newSender } from '../targets.ts'
+import { Exchange } from './exchange.ts'
 
 export interface ListOptions {
   readonly cluster: string
@@ -46,17 +46,17 @@ export class ListRequest {
   readonly #sender: Life = newSender('keys')
   readonly #patienceMs: number
   readonly #attempts: readonly Attempt[]
-  readonly #timers = new Map<'retry' | 'timeout' | 'shortened', Timer>()
-  #isOver = false
+  readonly #exchange: Exchange
+  #isShortened = false
   #round = 0
-  #transport: Transport | undefined
   #download: { readonly attempt: Attempt; readonly client: ListClient } | undefined
-  #settle: (result: ListResult) => void = () => {}
+  #result: ListResult | undefined
 
   constructor(to: Address, { cluster, keys, patienceMs, onlyActiveKey, surroundings }: ListOptions) {
     this.#surroundings = surroundings ?? realSurroundings()
     this.to = to
     this.#patienceMs = patienceMs
+    this.#exchange = new Exchange(to, this.#surroundings)
     const orders = keys.map((active) => [active, ...keys.filter((key) => key !== active)])
     // Plaintext comes last, for a cluster that is still enabling encryption.
     this.#attempts = (onlyActiveKey ? [keys] : [...orders, []]).map((ordered) => {
@@ -67,47 +67,32 @@ export class ListRequest {
   }
 
   async run(): Promise<ListResult> {
-    const result = new Promise<ListResult>((resolve) => {
-      this.#settle = (outcome) => {
-        this.#surroundings.handedOver()
-        resolve(outcome)
-      }
-    })
-    try {
-      this.#transport = await this.#surroundings.bind(
-        { host: this.to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
-        {
-          datagram: (_, bytes) => this.#onDatagram(bytes),
-          trouble: () => this.#settle('silent'),
-        },
-      )
-    } catch {
-      return 'silent' // this machine lacks that address family
+    const begin = (): void => {
+      this.#exchange.after('timeout', this.#patienceMs, () => this.#settle('silent'))
+      this.#retry()
     }
-    this.#after('timeout', this.#patienceMs, () => this.#settle('silent'))
-    this.#retry()
-    await result
-    this.#isOver = true
-    for (const timer of this.#timers.values()) timer.cancel()
-    await this.#transport.close()
-    return result
+    await this.#exchange.run(begin, (bytes) => this.#onDatagram(bytes))
+    return this.#result ?? 'silent'
   }
 
   /** Shortens the wait for a first reply. */
   giveUpUnlessAnswered(withinMs: number): void {
-    if (this.#isOver || this.#timers.has('shortened')) return
-    this.#after('shortened', withinMs, () => {
+    if (this.#isShortened) return
+    this.#isShortened = true
+    this.#exchange.after('shortened', withinMs, () => {
       if (this.#download === undefined) this.#settle('silent')
     })
   }
 
   #retry(): void {
     this.#advance()
-    this.#after('retry', Math.min(RETRY_MS, this.#patienceMs / (this.#attempts.length + 1)), () => this.#retry())
+    const waitMs = Math.min(RETRY_MS, this.#patienceMs / (this.#attempts.length + 1))
+    this.#exchange.after('retry', waitMs, () => this.#retry())
   }
 
-  #after(name: 'retry' | 'timeout' | 'shortened', ms: number, then: () => void): void {
-    this.#timers.set(name, stallTimer(this.#surroundings, ms, then, { unref: name === 'shortened' }))
+  #settle(result: ListResult): void {
+    this.#result ??= result
+    this.#exchange.end()
   }
 
   #advance(): void {
@@ -119,15 +104,14 @@ export class ListRequest {
     }
     const want = client.next(this.#surroundings.now() as Instant)
     if (want === 'given-up') this.#settle('silent')
-    else if (want !== undefined) this.#transport?.send(this.to, this.#encode(attempt, want))
+    else if (want !== undefined) this.#exchange.send(this.#encode(attempt, want))
   }
 
   #sendHellos(): void {
     for (const [index, attempt] of this.#attempts.slice(0, ++this.#round).entries()) {
       const hello = this.#encode(attempt, { kind: 'hello', nonce: attempt.nonce, purpose: 'observe' })
-      this.#transport?.send(this.to, hello)
-      // Only a connected socket sees ICMP port unreachable.
-      if (index === 0 && this.#round > 1) this.#transport?.sendConnected(this.to, hello, () => this.#settle('vacant'))
+      this.#exchange.send(hello)
+      if (index === 0 && this.#round > 1) this.#exchange.sendConnected(hello, () => this.#settle('vacant'))
     }
   }
 

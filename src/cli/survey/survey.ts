@@ -12,7 +12,7 @@ import { type AccountOptions, AccountRequest } from './account.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
 import { type Account, byAge, isRefusal, isRemoval, type Observation, series, TOGETHER_MS } from './observation.ts'
-import { withoutBrokenLinks } from './reach.ts'
+import { withoutBrokenLinks } from './unreached.ts'
 import type { MemberList, Sides, Unreached } from './sides.ts'
 
 interface Place {

@@ -1,0 +1,59 @@
+/** The socket and the timers of one request from a command to a member. */
+import type { Address } from '../../protocol/types.ts'
+import { stallTimer } from '../../runtime/stall-timer.ts'
+import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
+
+type TimerName = 'retry' | 'timeout' | 'shortened'
+
+export class Exchange {
+  readonly #to: Address
+  readonly #surroundings: Surroundings
+  readonly #timers = new Map<TimerName, Timer>()
+  #transport: Transport | undefined
+  #isOver = false
+  #resolve: () => void = () => {}
+
+  constructor(to: Address, surroundings: Surroundings) {
+    this.#to = to
+    this.#surroundings = surroundings
+  }
+
+  /** Calls `begin` once the socket is open. Resolves after {@link end} or an error of the socket. */
+  async run(begin: () => void, receive: (bytes: Uint8Array) => void): Promise<void> {
+    const ended = new Promise<void>((resolve) => (this.#resolve = resolve))
+    try {
+      this.#transport = await this.#surroundings.bind(
+        { host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
+        { datagram: (_, bytes) => (this.#isOver ? undefined : receive(bytes)), trouble: () => this.end() },
+      )
+    } catch {
+      return this.end() // this machine lacks that address family
+    }
+    begin()
+    await ended
+    await this.#transport.close()
+  }
+
+  send(bytes: Uint8Array): void {
+    this.#transport?.send(this.#to, bytes)
+  }
+
+  /** Only a connected socket sees ICMP port unreachable. */
+  sendConnected(bytes: Uint8Array, refused: () => void): void {
+    this.#transport?.sendConnected(this.#to, bytes, refused)
+  }
+
+  /** Replaces the timer of that name. Stalls of this process do not count. */
+  after(name: TimerName, ms: number, then: () => void): void {
+    if (this.#isOver) return
+    this.#timers.get(name)?.cancel()
+    this.#timers.set(name, stallTimer(this.#surroundings, ms, then, { unref: name === 'shortened' }))
+  }
+
+  end(): void {
+    this.#isOver = true
+    for (const timer of this.#timers.values()) timer.cancel()
+    this.#surroundings.handedOver()
+    this.#resolve()
+  }
+}
