@@ -8,9 +8,9 @@ import { ORDINARY_KEY } from '../ordinary.ts'
 import { OPERATOR } from '../programs/why/ask.ts'
 import { published, Site } from '../runtime/mistakes/site.ts'
 
-function surveyOf({ sim }: Site, seeds, host = OPERATOR) {
+function surveyOf({ sim }: Site, seeds, host = OPERATOR, surroundings = sim.surroundingsOf(host)) {
   const { cluster, keys } = resolveOptions({ keys: ORDINARY_KEY })
-  const options = { cluster, keys, patienceMs: 1500, surroundings: sim.surroundingsOf(host) }
+  const options = { cluster, keys, patienceMs: 1500, surroundings }
   const addresses = seeds.map(({ host, port }) => [{ host, port }])
   return sim.settle(survey(addresses, options))
 }
@@ -54,6 +54,15 @@ it.each(['published', 'advertised'])(
     expect(unreachedLines(unreached).join('\n')).toMatch(/cannot reach .*:7390\)\nRemedy: .*advertise\.host/)
   },
 )
+
+it('names the sides although each timer of the command fires 110 ms late', async () => {
+  await using site = await withoutAdvertise(2)
+  const prompt = site.sim.surroundingsOf(OPERATOR)
+  const timer = (ms, ...rest) => prompt.timer(ms + 110, ...rest)
+  const starved = new Proxy(prompt, { get: (_, key) => (key === 'timer' ? timer : prompt[key]?.bind?.(prompt)) })
+  const { sides } = await surveyOf(site, site.seeds, OPERATOR, starved)
+  expect(new Set(sides)).toEqual(new Set([site.namesOn(0), site.namesOn(1)]))
+})
 
 it.each([0, 0.1])('does not call a whole cluster split from outside (loss: %d)', async (loss) => {
   await using site = await withoutAdvertise(1)

@@ -125,7 +125,7 @@ export class AccountRequest {
     const spareBytes = this.#firstAttempts > FULL_SIZE_ATTEMPTS ? SHORTENED_BY : PADDING_RESERVE
     const message = { ...bare, paddingBytes: this.#codec.roomFor(sender, bare) - spareBytes }
     this.#exchange.send(this.#codec.encode({ sender, message, updates: [] }))
-    this.#exchange.after('retry', RETRY_MS, () => this.#send())
+    this.#exchange.retryAfter(RETRY_MS, () => this.#send())
   }
 
   #onDatagram(bytes: Uint8Array): void {

@@ -45,9 +45,12 @@ export class Exchange {
 
   /** Replaces the timer of that name. Stalls of this process do not count. */
   after(name: TimerName, ms: number, then: () => void): void {
-    if (this.#isOver) return
-    this.#timers.get(name)?.cancel()
-    this.#timers.set(name, stallTimer(this.#surroundings, ms, then, { unref: name === 'shortened' }))
+    this.#setTimer(name, () => stallTimer(this.#surroundings, ms, then, { unref: name === 'shortened' }))
+  }
+
+  /** Replaces the timer `retry`. Stalls count, or a starved process would hardly retry before its timeout. */
+  retryAfter(ms: number, retry: () => void): void {
+    this.#setTimer('retry', () => this.#surroundings.timer(ms, retry, { unref: false }))
   }
 
   end(): void {
@@ -55,5 +58,11 @@ export class Exchange {
     for (const timer of this.#timers.values()) timer.cancel()
     this.#surroundings.handedOver()
     this.#resolve()
+  }
+
+  #setTimer(name: TimerName, start: () => Timer): void {
+    if (this.#isOver) return
+    this.#timers.get(name)?.cancel()
+    this.#timers.set(name, start())
   }
 }

@@ -48,7 +48,7 @@ export async function unreachedBy(
       const message: Message = { kind: 'ping-req', sequence, target, targetInstance, address }
       exchange.send(codec.encode({ sender, message, updates: [] }))
     }
-    exchange.after('retry', RETRY_MS, send)
+    exchange.retryAfter(RETRY_MS, send)
   }
   const begin = (): void => {
     exchange.after('timeout', PATIENCE_MS, () => exchange.end())
