@@ -44,7 +44,7 @@ const FLUSH_RESERVE_MS = 100
 /** The acks get so many round trips, which allows for jitter. */
 const RESERVED_ROUND_TRIPS = 1.5
 
-/** The longest wait for a newcomer's ack. It covers a round trip across the world, and a dead newcomer costs a leave no more. */
+/** The longest wait for a newcomer's validation, which covers a round trip across the world. Once validated, it counts as any peer. */
 const NEWCOMER_WAIT_MS = 500
 
 /** Probe intervals after which one ack is enough. */
