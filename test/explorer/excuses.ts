@@ -55,13 +55,15 @@ export const STALL_WITH_LOSS: Excuse = {
 
 export const FIRST_LIST: Excuse = {
   guarantee: 'A peer joins only after it has answered',
-  limit: "If a seed leaves between sending that list and the newcomer's introduction",
+  limit: "If a seed leaves after sending that list, and the newcomer's introduction is delayed",
   applies({ world, observer, peer, listedAt }) {
     const hasSentSince = (kind: string, at: number): boolean =>
       (peer.sentAt.get(`${kind} ${observer.host}`) ?? -1) >= at
     // A newcomer introduces itself when it lists the seed, and the seed acks that.
     const introducedAt = listedAt(observer, peer)! + world.setUp.latencyMs[0]
-    return hasSentSince('page', observer.startedAt) && !hasSentSince('ack', introducedAt)
+    // A process that has moved probes its predecessor first.
+    const isDelayed = observer.hasMoved || observer.stalls.length > 0 || hasLoss(world)
+    return isDelayed && hasSentSince('page', observer.startedAt) && !hasSentSince('ack', introducedAt)
   },
 }
 

@@ -58,6 +58,24 @@ it('D1 Two newcomers that have not met yet both know of the leave of their seed'
   expect(reasons).toEqual(['left', 'left'])
 })
 
+it.each([
+  { profile: 'lan', latencyMs: 1.3 },
+  { profile: 'fast', latencyMs: 0.3 },
+  { profile: 'wan', latencyMs: 83 },
+])('D1 Under $profile, a newcomer knows of a leave that began as its list was sent', async ({ profile, latencyMs }) => {
+  const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED] })
+  await using sim = new Simulation({ seed: 1, members: [SEED], network: { latencyMs }, options })
+  await sim.run(7919)
+  let hasSentList = false
+  sim.on('packet', ({ kind }) => void (hasSentList ||= kind === 'page'))
+  sim.add(NEWCOMER)
+  const reasons = []
+  sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
+  await sim.runUntil(() => hasSentList)
+  expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+  expect(reasons).toEqual(['left'])
+})
+
 describe('D1 A lone seed whose newcomer has died before its validation', () => {
   it.each([
     { afterMs: 0, timeoutMs: 5000, withinMs: 251 },

@@ -13,6 +13,7 @@
 import type { ProofOfLife } from '../detection/proof-of-life.ts'
 import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Sequences } from '../detection/sequences.ts'
+import type { ListServer } from '../lists/list-server.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
@@ -70,6 +71,7 @@ export interface DepartureParts {
   readonly random: Random
   readonly replyTimes: ReplyTimes
   readonly proofs: Pick<ProofOfLife, 'size' | 'ackExpectedUntil' | 'duties' | 'earliest'>
+  readonly listServer: Pick<ListServer, 'strangerServedAt'>
 }
 
 export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'random'> {
@@ -116,7 +118,8 @@ export class Departure {
     this.#lingersUntil = () => lingersUntil(this.#patienceMs)
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
-    this.#newcomerUntil = Math.min(parts.proofs.ackExpectedUntil, now + NEWCOMER_WAIT_MS, this.#deadline - flushReserveMs(timeoutMs))
+    const expectedUntil = Math.max(parts.proofs.ackExpectedUntil, this.#introductionExpectedUntil)
+    this.#newcomerUntil = Math.min(expectedUntil, now + NEWCOMER_WAIT_MS, this.#deadline - flushReserveMs(timeoutMs))
     this.#nextAt = now
     this.#untold = shuffle(parts.random, [...parts.members.peers])
     this.#peersAtFirst = this.#untold.length
@@ -167,7 +170,12 @@ export class Departure {
   /** A newcomer lists this member before it is validated here. With few peers, there may be no other to tell it of the leave. */
   #awaitsNewcomer(now: Instant): boolean {
     const { members, proofs } = this.#parts
-    return now < this.#newcomerUntil && members.peers.length < ACKS_WANTED && proofs.size > 0
+    return now < this.#newcomerUntil && members.peers.length < ACKS_WANTED && (proofs.size > 0 || now < this.#introductionExpectedUntil)
+  }
+
+  get #introductionExpectedUntil(): number {
+    const { listServer, replyTimes } = this.#parts
+    return listServer.strangerServedAt + replyTimes.requestTimeoutMs
   }
 
   /** For a silent peer that is owed messages. A pair's suspicion is short, but a busy peer extends it, so it counts as an unconfirmed one. */
