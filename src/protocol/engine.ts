@@ -41,6 +41,7 @@ import { Heal } from './lifecycle/heal.ts'
 import { Join } from './lifecycle/join.ts'
 import { Newcomers } from './lifecycle/newcomers.ts'
 import { Greetings, type GreetingParts, type SeedStatus } from './lists/greetings.ts'
+import { Joiners } from './lists/joiners.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import type { UnlistedSeed } from './lists/seed-rounds.ts'
 import { Admission } from './members/admission.ts'
@@ -176,6 +177,7 @@ export class Engine {
     parts.relays = new Relays(parts)
     parts.detector = new Detector(parts, randomness('timing'), now)
     parts.listServer = new ListServer(parts, now)
+    parts.joiners = new Joiners(members)
     parts.greetings = new Greetings(parts, now)
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.probeNow(peer, at) : undefined)
     const { isolation, helpers, links } = parts.detector

@@ -5,6 +5,12 @@ import { ordinaryOptions, podNames } from '../ordinary.ts'
 
 const [SEED, NEWCOMER, OTHER] = podNames(3)
 
+const NETWORKS = [
+  { profile: 'lan', latencyMs: 1.3 },
+  { profile: 'fast', latencyMs: 0.3 },
+  { profile: 'wan', latencyMs: 83 },
+]
+
 /** Returns when the newcomer's `start()` resolves. `losesAck` drops the ack that validates it. */
 async function justJoined({ seed = 1, profile = 'lan', latencyMs = 1.3, members = [SEED], losesAck = false } = {}) {
   const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED] })
@@ -22,11 +28,7 @@ async function justJoined({ seed = 1, profile = 'lan', latencyMs = 1.3, members 
   return Object.assign(sim, { reasons })
 }
 
-describe.each([
-  { profile: 'lan', latencyMs: 1.3 },
-  { profile: 'fast', latencyMs: 0.3 },
-  { profile: 'wan', latencyMs: 83 },
-])('D1 Under $profile, a newcomer whose start() has just resolved', (network) => {
+describe.each(NETWORKS)('D1 Under $profile, a newcomer whose start() has just resolved', (network) => {
   it.each([false, true])('knows of the leave of its lone seed when that resolves (ack lost: %s)', async (losesAck) => {
     await using sim = await justJoined({ ...network, losesAck })
     expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
@@ -58,22 +60,42 @@ it('D1 Two newcomers that have not met yet both know of the leave of their seed'
   expect(reasons).toEqual(['left', 'left'])
 })
 
-it.each([
-  { profile: 'lan', latencyMs: 1.3 },
-  { profile: 'fast', latencyMs: 0.3 },
-  { profile: 'wan', latencyMs: 83 },
-])('D1 Under $profile, a newcomer knows of a leave that began as its list was sent', async ({ profile, latencyMs }) => {
-  const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED] })
-  await using sim = new Simulation({ seed: 1, members: [SEED], network: { latencyMs }, options })
+/** Returns when the lone seed has sent its list to the newcomer, whose options `asker` changes. */
+async function justServed({ profile, latencyMs }, asker = {}) {
+  const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED], ...(name === NEWCOMER && asker) })
+  const sim = new Simulation({ seed: 1, members: [SEED], network: { latencyMs }, options })
   await sim.run(7919)
   let hasSentList = false
   sim.on('packet', ({ kind }) => void (hasSentList ||= kind === 'page'))
   sim.add(NEWCOMER)
-  const reasons = []
-  sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
   await sim.runUntil(() => hasSentList)
-  expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
-  expect(reasons).toEqual(['left'])
+  return sim
+}
+
+describe.each(NETWORKS)('D1 Under $profile, a lone seed that has just sent its list', (network) => {
+  it('tells the newcomer of its leave', async () => {
+    await using sim = await justServed(network)
+    const reasons = []
+    sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
+    expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+    expect(reasons).toEqual(['left'])
+  })
+
+  it.each([{ observe: true }, { name: SEED }])('leaves at once if the list went to %j', async (asker) => {
+    await using sim = await justServed(network, asker)
+    const began = sim.now
+    await sim.settle(sim.cluster(SEED).leave())
+    expect(sim.now - began).toBeLessThan(1)
+  })
+
+  it('gives no empty list to a member that starts during its leave', async () => {
+    await using sim = await justServed(network)
+    sim.vanish(NEWCOMER)
+    const leaving = sim.cluster(SEED).leave()
+    sim.add(OTHER)
+    await sim.settle(leaving)
+    expect(sim.cluster(OTHER).state).toBe('starting')
+  })
 })
 
 describe('D1 A lone seed whose newcomer has died before its validation', () => {

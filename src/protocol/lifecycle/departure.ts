@@ -13,7 +13,7 @@
 import type { ProofOfLife } from '../detection/proof-of-life.ts'
 import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Sequences } from '../detection/sequences.ts'
-import type { ListServer } from '../lists/list-server.ts'
+import type { Joiners } from '../lists/joiners.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
@@ -71,7 +71,7 @@ export interface DepartureParts {
   readonly random: Random
   readonly replyTimes: ReplyTimes
   readonly proofs: Pick<ProofOfLife, 'size' | 'ackExpectedUntil' | 'duties' | 'earliest'>
-  readonly listServer: Pick<ListServer, 'strangerServedAt'>
+  readonly joiners: Pick<Joiners, 'lastServedAt'>
 }
 
 export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'random'> {
@@ -174,8 +174,8 @@ export class Departure {
   }
 
   get #introductionExpectedUntil(): number {
-    const { listServer, replyTimes } = this.#parts
-    return listServer.strangerServedAt + replyTimes.requestTimeoutMs
+    const { joiners, replyTimes } = this.#parts
+    return joiners.lastServedAt + replyTimes.requestTimeoutMs
   }
 
   /** For a silent peer that is owed messages. A pair's suspicion is short, but a busy peer extends it, so it counts as an unconfirmed one. */

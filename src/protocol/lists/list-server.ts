@@ -1,5 +1,5 @@
 /**
- * Gives the list: a stranger proves its address before it gets more than it sent, and until then this member keeps no state about it.
+ * Gives the list: a stranger proves its address before it gets more than it sent, and this member needs no state for that.
  *
  * ```
  * A -> hello      nonce; padded, so that the answer is smaller
@@ -22,10 +22,9 @@ import type { MemberRules } from '../members/rules.ts'
 import { bucketCount, type Entry, FINEST_BITS, type MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
-import { BoundedMap } from '../tools/bounded-map.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { hashText } from '../tools/hash.ts'
-import type { Address, Claim, Codec, Cookies, Instance, Instant, Life, Message } from '../types.ts'
+import type { Address, Claim, Codec, Cookies, Instant, Life, Message } from '../types.ts'
 import { ComparisonServer, type EncodeEntry } from './comparison-server.ts'
 import { type Compare, type Page, REQUEST_ATTEMPTS, type Want } from './session.ts'
 
@@ -42,9 +41,6 @@ export const SUMMED_PER_PAGE = 500
 
 /** Requests that are remembered, so that a copy does not get what the first one got: as many as can be served in a minute. */
 export const REQUESTS_REMEMBERED = 8192
-
-/** Only a member with very few peers needs these, and its latest few newcomers tell the others. */
-const DOWNLOADS_REMEMBERED = 8
 
 /** No cookie is good for longer. */
 const REMEMBERED_MS = 60_000
@@ -73,8 +69,6 @@ export class ListServer {
   readonly #comparisons: ComparisonServer
   readonly #pages: TokenBucket
   readonly #requests = new ServedRequests()
-  /** Who has been sent a list with this member on it, and when. Bound: {@link DOWNLOADS_REMEMBERED}. */
-  readonly #downloads = new BoundedMap<Instance, { readonly name: string; readonly at: Instant }>(DOWNLOADS_REMEMBERED)
 
   constructor(parts: ListServerParts, now: Instant) {
     this.#parts = parts
@@ -82,10 +76,10 @@ export class ListServer {
     this.#comparisons = new ComparisonServer(parts)
   }
 
-  /** When an instance that is still unknown here last got the list. It lists this member from then on. */
-  get strangerServedAt(): number {
-    const strangers = [...this.#downloads].filter(([instance, { name }]) => this.#parts.members.get(name)?.claim.instance !== instance)
-    return Math.max(...strangers.map(([, { at }]) => at))
+  /** A leaving member without peers would give an empty list, which a joiner would take for a join. */
+  get hasNoList(): boolean {
+    const { members, memberRules } = this.#parts
+    return members.peers.length === 0 && !saysLiving(memberRules.self)
   }
 
   hello(message: Hello, from: Address, now: Instant): void {
@@ -123,10 +117,7 @@ export class ListServer {
       // so the tombstone is left out: whoever hears the asker below it will answer.
       if (!page.message.last && page.message.through === after) continue
       this.#parts.outbox.send(from, page.packet)
-      if (page.message.last) {
-        if (saysLiving(this.#parts.memberRules.self)) this.#downloads.set(asker.instance, { name: asker.name, at: now })
-        break
-      }
+      if (page.message.last) return 'given'
       after = page.message.through
     }
     return 'given'

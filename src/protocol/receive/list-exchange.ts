@@ -2,6 +2,7 @@
 import type { Counters } from '../counters.ts'
 import type { Layers } from '../layers.ts'
 import type { Greetings } from '../lists/greetings.ts'
+import type { Joiners } from '../lists/joiners.ts'
 import type { ListServer, Service } from '../lists/list-server.ts'
 import type { Instant, Message } from '../types.ts'
 import type { AddressReports } from './address-reports.ts'
@@ -12,6 +13,7 @@ type ListMessage = Extract<Message, { kind: 'hello' | 'challenge' | 'want' | 'co
 export interface ListExchangeParts {
   readonly greetings: Greetings
   readonly listServer: ListServer
+  readonly joiners: Joiners
   readonly addressReports: AddressReports
   readonly layers: Layers
   readonly counters: Counters
@@ -23,8 +25,9 @@ export function routeListMessage(
   { packet, from }: Received,
   now: Instant,
 ): void {
-  const { greetings, listServer, addressReports, layers, counters } = parts
+  const { greetings, listServer, joiners, addressReports, layers, counters } = parts
   const { sender, updates } = packet
+  if ((message.kind === 'hello' || message.kind === 'want') && listServer.hasNoList) return
   switch (message.kind) {
     case 'hello':
       if (greetings.isBack(now)) {
@@ -34,6 +37,7 @@ export function routeListMessage(
       addressReports.onHello(message, now)
       if (message.purpose === 'join') {
         greetings.seeds.onNewcomer(now)
+        joiners.onHello(sender)
         layers.onHandshake(sender, from, now)
       }
       return listServer.hello(message, from, now)
@@ -42,6 +46,7 @@ export function routeListMessage(
       else counters.ignored.unexpected++
       return
     case 'want':
+      joiners.onServed(sender, now)
       return countRefusal(listServer.want(message, sender, from, now), counters)
     case 'compare':
       return countRefusal(listServer.compare(message, from, now), counters)
