@@ -4,6 +4,7 @@ import {
 } from '../../../src/protocol/lifecycle/departure.ts'
 import { ProofOfLife } from '../../../src/protocol/detection/proof-of-life.ts'
 import { asksForPlainAck, leaveDigest } from '../../../src/protocol/gossip/introduction.ts'
+import { Joiners } from '../../../src/protocol/lists/joiners.ts'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { addressText, type Sequence } from '../../../src/protocol/types.ts'
 import { at, claim, ofKind, readUpdates, seeded, type Tables, tables, update, words } from '../support.ts'
@@ -21,7 +22,7 @@ function leaving(peers: number, { timeoutMs = 1000, isLossy = false } = {}): Rig
   table.outbox.takeEvents()
   // With these intervals the member does not give up on silent peers within a test.
   const settings = profileSettings('wan')
-  return { ...table, departure: new Departure({ ...table, settings, proofs: new ProofOfLife(table), random: seeded(3) }, timeoutMs, at(0)) }
+  return { ...table, departure: new Departure({ ...table, settings, proofs: new ProofOfLife(table), joiners: new Joiners(table.members), random: seeded(3) }, timeoutMs, at(0)) }
 }
 
 interface Asked {
