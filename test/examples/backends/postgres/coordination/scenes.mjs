@@ -24,6 +24,8 @@ async function leaderCrashes(rig) {
 
 async function leaderIsCut(rig) {
   await elect(rig)
+  // Between two of the leader's queries. Linux sends no keep-alive while a reply is unacknowledged.
+  await rig.sleep(250)
   rig.cut('m0')
   await rig.sleep(16_000)
   equal(await leaders(rig, OTHERS), 1)
