@@ -217,8 +217,10 @@ describe('V5 A member that nobody reaches', () => {
     sim.cluster('m1').on('warning', ({ message }) => warnings.push(message))
     await sim.run(120_000)
     expect([sim.cluster('m1').joined, sim.cluster('m1').size]).toEqual([false, 1])
-    expect(warnings.length).toBeGreaterThan(1)
-    for (const warning of warnings) expect(warning).toMatch(/^no other member has reached this one at 172\.17\.0\.2:7390.*; they see it at 10\.0\.0\.102:7390: set advertise\.host/)
+    const others = warnings.filter((warning) => !warning.startsWith('the cluster is split: "m0" keeps replying at the seed 10.0.0.101:7390'))
+    expect(others).toHaveLength(warnings.length - 1)
+    expect(others.length).toBeGreaterThan(1)
+    for (const warning of others) expect(warning).toMatch(/^no other member has reached this one at 172\.17\.0\.2:7390.*; they see it at 10\.0\.0\.102:7390: set advertise\.host/)
   })
 
   it('is not what the only seed that is left is told: others find it', async () => {
