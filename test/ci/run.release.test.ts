@@ -92,7 +92,7 @@ function runReleaseTest(source: string, { version = '0.10.0', env = {} } = {}) {
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const name of ['.ci', 'node_modules']) symlinkSync(join(ROOT, name), join(cwd, name))
   mkdirSync(join(cwd, 'test'))
-  for (const name of ['vitest.config', 'fixed-seed', 'seed-shift', 'full', 'seeds', 'repository'])
+  for (const name of ['vitest.config', 'built', 'fixed-seed', 'seed-shift', 'full', 'seeds', 'repository'])
     cpSync(join(ROOT, `test/${name}.ts`), join(cwd, `test/${name}.ts`))
   writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', version }))
   writeFileSync(join(cwd, 'test/x.release.test.ts'), `import { it } from 'vitest'; ${source}`)
