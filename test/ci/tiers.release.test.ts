@@ -64,6 +64,12 @@ it('runs each quick and slow file exactly once in the default tier or test:proto
   expect(missing.toSorted()).toEqual(LONG.map((path) => `test/${path}`))
 })
 
+it('stores the verdict of test:protocol under each file that it runs', () => {
+  const command = 'source .ci/verdicts; entries_of npm run test:protocol --ignore-scripts'
+  const entries = execFileSync('bash', ['-c', command], { cwd: ROOT, encoding: 'utf8' }).split('\n')
+  expect(entries).toEqual(expect.arrayContaining(filesOf('test:protocol')))
+})
+
 it('runs the campaigns before a release only after a change that they cover', () => {
   const checkout = new Checkout({
     'test/compatibility/builds.ts': `  '${RELEASES.at(-1)}': 'HEAD',\n`,
