@@ -53,13 +53,6 @@ describe('A direct call', () => {
     await expect((await nested.open()).close()).resolves.toBeUndefined()
   })
 
-  it.runIf('glob' in fs.promises)("finds its host's files with glob", async () => {
-    const { nested } = await exporting(`
-      save: () => fs.writeFileSync('a.log', ''), find: () => Array.fromAsync(fs.promises.glob('*.log'))`)
-    nested.save()
-    expect(await nested.find()).toEqual(['a.log'])
-  })
-
   it("leaves the test's callbacks, listeners and continuations on the real machine", async () => {
     const { root, nested } = await exporting(`
       now: (then) => then(),

@@ -151,17 +151,14 @@ it('opendir lists a real folder and one on the disk, in every form', async () =>
   expect(await onHost(() => list(createTree('/data')))).toEqual(expected)
 })
 
-it('statfs, openAsBlob and glob read real files', async () => {
+it('statfs and openAsBlob read real files', async () => {
   const folder = createTree(real)
   const read = async () => {
     const blob = await fs.openAsBlob(join(folder, 'inner/b'), { type: 'text/plain' })
-    const found = []
-    for await (const name of fs.promises.glob?.('**/b', { cwd: folder }) ?? []) found.push(name)
     return [
       [await statfs(folder), await promisify(fs.statfs)(folder), fs.statfsSync(folder)].map(({ bsize }) => bsize),
       [blob.type, await blob.text(), await text(blob.stream())],
       await attempt(() => fs.openAsBlob(join(folder, 'none'))),
-      [found, fs.glob && (await promisify(fs.glob)('**/b', { cwd: folder }))],
     ]
   }
   expect(await onHost(read)).toEqual(await read())

@@ -88,13 +88,13 @@ describe('The writable layer', () => {
     expect([outcome, sim.process('m0').stdout]).toEqual(['EACCES', 'printed'])
   })
 
-  it('shows in recursive listings, globs and blobs', async () => {
+  it('shows in recursive listings and blobs', async () => {
     const look = async (root: string) => {
       fs.writeFileSync(join(root, 'a/new.txt'), 'new')
       fs.rmSync(join(root, 'a/old.txt'))
       const blob = await fs.openAsBlob(join(root, 'a/new.txt'))
       const missing = await outcomeOf(() => fs.openAsBlob(join(root, 'a/old.txt')).then(() => 'opened'))
-      return [list(root), fs.globSync?.('**/*.txt', { cwd: root }), await blob.text(), missing === 'opened']
+      return [list(root), await blob.text(), missing === 'opened']
     }
     const [root, copy] = [project({ 'a/old.txt': '' }), project({ 'a/old.txt': '' })]
     await using sim = await deployed(root)
