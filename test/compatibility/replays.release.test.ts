@@ -20,8 +20,10 @@ describe.each(sample(since('0.5').toReversed()))('This build replays a scenario 
   it.each(cases)('from %s/ with %s', async (kind, word) => {
     const texts = filesIn(files, kind).map(([, text]) => text)
     const [smallest] = texts.filter((text) => text.includes(word)).toSorted(bySize)
-    const { json: now } = await simulate(`run --scenario ${saved(smallest)}`)
-    expect(now).toMatchObject({ scenario: JSON.parse(smallest), report: { outcome: { ok: true } } })
+    const scenario = JSON.parse(smallest)
+    const service = scenario.backends === undefined ? '' : ' --service backend.mjs'
+    const { json: now } = await simulate(`run --scenario ${saved(smallest)}${service}`)
+    expect(now).toMatchObject({ scenario, report: { outcome: { ok: true } } })
   })
 })
 

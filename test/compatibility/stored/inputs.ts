@@ -15,6 +15,9 @@ const MODULES = {
   'firewall.mjs': "export default { service() {}, members: 3, faults: ['firewall'] }",
   'slow.mjs':
     "export default { service() {}, call: () => 1, members: 3, faults: ['slow-service'], calls: ['read'], callsPerSecond: 2 }",
+  'backend.mjs':
+    "export default { service() {}, backends: { store: { entry: new URL('store.mjs', import.meta.url) } } }",
+  'store.mjs': "import { createServer } from 'node:net'; createServer().listen(6379)",
 }
 
 const EDITED = `\ufeff{ // edited by hand
@@ -24,7 +27,7 @@ const EDITED = `\ufeff{ // edited by hand
     { "atMs": "2s", "do": "publish", "host": "m0", "count": 3, "bytes": 10 }
   ] }`
 
-/** Writes the service modules of the swarms, and `edited.json`. */
+/** Writes the service modules of the swarms and replays, and `edited.json`. */
 export function writeInputs(folder: string): void {
   for (const [name, text] of Object.entries(MODULES)) writeFileSync(join(folder, name), text)
   writeFileSync(join(folder, 'edited.json'), EDITED, 'utf16le')
