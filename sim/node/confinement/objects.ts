@@ -53,8 +53,8 @@ function classesOf(module: object): unknown[] {
 
 function keepOnDisk(prototype: object): void {
   for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
-    // Node takes another `open` for a user's override.
-    if (typeof value !== 'function' || name === 'constructor' || name === 'open') continue
+    // Node takes another `open` for a user's override. An own `emit` is the patch below, from an earlier copy of the simulator.
+    if (typeof value !== 'function' || ['constructor', 'open', 'emit'].includes(name)) continue
     replace(prototype, name, (original, self, given) => {
       const maker = presentNode() === undefined || isVisit() ? makerOf(self) : undefined
       return typeof maker === 'object' ? visitDisk(maker, original, self, given) : Reflect.apply(original, self, given)

@@ -9,6 +9,7 @@ function runTest(body: string, ...flags: readonly string[]) {
   const cwd = project({
     'entry.cjs': `const waiting = []
       exports.nested = { open: require('./open.cjs'), next: () => new Promise((resolve) => waiting.push(resolve)) }
+      exports.nested.read = () => require('fs').createReadStream('entry.cjs')
       setInterval(() => waiting.shift()?.(), 1000)`,
     'open.cjs': "module.exports = () => new (require('fs').WriteStream)('café').end().path",
     'scratch/kept': 'kept',
@@ -46,14 +47,26 @@ it('A program can use a frozen node:path, as under --permission', () => {
   expect(runTest(body)).toMatchObject({ stdout: 'b\n', stderr: '' })
 })
 
-it('A second copy of the simulator runs the same program, as in the next test file under Jest', () => {
-  const body = `early.symlinkSync(early.realpathSync(new URL(${built('..')})), 'copy', 'junction')
+/** As in the next test file under Jest. The body gets the `copy`, and its simulation `next`. */
+function runInSecondCopy(body: string) {
+  const load = `early.symlinkSync(early.realpathSync(new URL(${built('..')})), 'copy', 'junction')
     await import('./copy/dist/sim/node/index.js')
     const copy = await import('./copy/dist/sim/index.js')
     const next = new copy.Simulation({ seed: 1, members: 1, program: () => ({ entry: 'entry.cjs' }) })
-    await next.run(137)
-    console.log(copy.Simulation === Simulation, await next.call('m0', ({ nested }) => nested.open()))`
-  expect(runTest(body, '--preserve-symlinks')).toMatchObject({ stdout: 'false café\n', stderr: '' })
+    await next.run(137)`
+  return runTest(`${load}\n${body}`, '--preserve-symlinks')
+}
+
+it('A second copy of the simulator runs the same program', () => {
+  const body = "console.log(copy.Simulation === Simulation, await next.call('m0', ({ nested }) => nested.open()))"
+  expect(runInSecondCopy(body)).toMatchObject({ stdout: 'false café\n', stderr: '' })
+})
+
+it("In a second copy, the test's listener on a program's file stream writes real files", () => {
+  const body = `const fs = await import('node:fs')
+    await new Promise((resolve) => next.service('m0').nested.read().on('open', () => resolve(fs.writeFileSync('real', ''))))
+    console.log(early.existsSync('real'))`
+  expect(runInSecondCopy(body)).toMatchObject({ stdout: 'true\n', stderr: '' })
 })
 
 it("A reference from before the simulator's import reads real files, but deletes none", () => {
