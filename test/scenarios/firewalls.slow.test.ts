@@ -333,6 +333,8 @@ describe('P16 A stalled peer stays although a member without a mark reports the 
     await mark(scene, B, sim.hosts[3])
     sim.leave(C)
     await sim.run(5311)
+    // The firewall blocks the leave notice. Otherwise the peer could remove the predecessor after its stall.
+    await sim.runUntil(() => sim.cluster(sim.hosts[3]).member(C) === undefined, { withinMs: 60_000 })
     sim.restart(C)
     await sim.runUntil(() => sim.cluster(C).member(sim.hosts[3]) !== undefined, { withinMs: 60_000 })
     await stall(scene, sim.hosts[3], [C, B])
