@@ -213,6 +213,11 @@ describe('Imports', () => {
     expect(others.filter((path) => importsOf(path).some((to) => to.startsWith(ANSWERS)))).toEqual([])
   })
 
+  it('of tests that share a process leave sim/node to answersNode(): an import cannot undo the end of an earlier file', () => {
+    const shared = sources.filter((path) => /(?<!\.release)\.test\.ts$/.test(path))
+    expect(shared.filter((path) => importsOf(path).includes(`${ANSWERS}index.ts`))).toEqual([])
+  })
+
   it('keep the prober free of the member table, and the parts of the detector free of the detector', () => {
     const folder = 'src/protocol/detection/'
     expect(importsOf(`${folder}prober.ts`)).toEqual(['src/protocol/types.ts', `${folder}probe-policy.ts`, `${folder}sequences.ts`])

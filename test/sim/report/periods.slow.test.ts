@@ -1,12 +1,14 @@
 /** Charts and coverage end each fault when it really ended. */
 import { expect, it } from 'vitest'
-import '../../../sim/node/index.ts'
 import { checkProperty, Simulation } from '../../../sim/index.ts'
 import { exercisedBy } from '../../../sim/play/exercised.ts'
 import { FAULT_TABLE } from '../../../sim/play/fault-table.ts'
 import { runScenario } from '../../../sim/play/play.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 const names = podNames(3)
 const [a, b, c] = names
