@@ -510,6 +510,7 @@ export class Engine {
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
     this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, (patienceMs) => (this.#parts.layers.lingers(patienceMs) ? flushUntil : undefined))
     this.#parts.acks.departure = this.#departure
+    this.#parts.responder.departure = this.#departure
     this.#schedule.remove(this.#memberTasks)
     this.#schedule.add(this.#departure)
     this.#departure.duties(now)

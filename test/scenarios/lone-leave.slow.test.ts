@@ -60,9 +60,9 @@ it('D1 Two newcomers that have not met yet both know of the leave of their seed'
   expect(reasons).toEqual(['left', 'left'])
 })
 
-/** Returns when the lone seed has sent its list to the newcomer, whose options `asker` changes. */
-async function justServed({ profile, latencyMs }, asker = {}) {
-  const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED], ...(name === NEWCOMER && asker) })
+/** Returns when the lone seed has sent its list to the newcomer. `changes` has other options by host. */
+async function justServed({ profile, latencyMs }, changes = {}) {
+  const options = (name) => ({ ...ordinaryOptions(name), profile, seeds: [SEED], ...changes[name] })
   const sim = new Simulation({ seed: 1, members: [SEED], network: { latencyMs }, options })
   await sim.run(7919)
   let hasSentList = false
@@ -81,8 +81,34 @@ describe.each(NETWORKS)('D1 Under $profile, a lone seed that has just sent its l
     expect(reasons).toEqual(['left'])
   })
 
+  // A seed whose own seeds have never replied has not announced itself (N4).
+  it.each([[[SEED]], [[SEED, OTHER]]])(
+    'needs one ack from a newcomer that leaves at once, with the seeds %j',
+    async (seeds) => {
+      await using sim = await justServed(network, { [SEED]: { seeds } })
+      const began = sim.now
+      const leaving = sim.cluster(SEED).leave()
+      await sim.runUntil(() => sim.cluster(NEWCOMER).state === 'running')
+      const [result] = await sim.settle(Promise.all([leaving, sim.cluster(NEWCOMER).leave()]))
+      expect(result).toEqual({ spread: true })
+      expect(sim.now - began).toBeLessThan(4.5 * network.latencyMs)
+    },
+  )
+
+  it('tells the newcomer again if the ack with its leave is lost', async () => {
+    await using sim = await justServed(network)
+    const reasons = []
+    sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
+    let toLose = 1
+    sim.on('packet', ({ from, kind }) => (from === SEED && kind === 'ack' && toLose-- > 0 ? 'drop' : 'pass'))
+    sim.link(SEED, NEWCOMER, { latencyMs: 0.3 })
+    sim.link(NEWCOMER, SEED, { latencyMs: 0.3 })
+    expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+    expect(reasons).toEqual(['left'])
+  })
+
   it.each([{ observe: true }, { name: SEED }])('leaves at once if the list went to %j', async (asker) => {
-    await using sim = await justServed(network, asker)
+    await using sim = await justServed(network, { [NEWCOMER]: asker })
     const began = sim.now
     await sim.settle(sim.cluster(SEED).leave())
     expect(sim.now - began).toBeLessThan(1)
@@ -96,6 +122,53 @@ describe.each(NETWORKS)('D1 Under $profile, a lone seed that has just sent its l
     await sim.settle(leaving)
     expect(sim.cluster(OTHER).state).toBe('starting')
   })
+})
+
+it('D1 An ack from before the leave does not count for it, although a repeated introduction was answered since', async () => {
+  await using sim = await justServed({ profile: 'wan', latencyMs: 83 })
+  const reasons = []
+  sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
+  await sim.runUntil(() => sim.cluster(NEWCOMER).member(SEED) !== undefined)
+  sim.link(SEED, NEWCOMER, { latencyMs: 337 })
+  let acks = 0
+  sim.on('packet', ({ from, kind }) => (from === SEED && kind === 'ack' && ++acks > 1 ? 'drop' : 'pass'))
+  await sim.runUntil(() => acks > 0)
+  expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+  expect(acks).toBeGreaterThan(1)
+  expect(reasons).toEqual(['left'])
+})
+
+it('N3 A seed that only waits for a distant newcomer gives up its name to a successor', async () => {
+  const successor = { name: SEED, seeds: [SEED, NEWCOMER] }
+  await using sim = await justServed({ profile: 'wan', latencyMs: 83 }, { [OTHER]: successor })
+  const leaving = sim.cluster(SEED).leave()
+  await sim.runUntil(() => sim.cluster(NEWCOMER).member(SEED) !== undefined)
+  sim.add(OTHER)
+  for (const host of [SEED, NEWCOMER]) {
+    sim.link(host, OTHER, { latencyMs: 1.3 })
+    sim.link(OTHER, host, { latencyMs: 1.3 })
+  }
+  await sim.settle(leaving)
+  await sim.run(2917)
+  expect(sim.cluster(OTHER).state).toBe('running')
+  expect(sim.cluster(NEWCOMER).member(SEED)?.address).toEqual(sim.cluster(OTHER).self.address)
+})
+
+it('N3 A leaving member keeps its name until its peer knows of the leave', async () => {
+  const options = (host) => ({ ...ordinaryOptions(host), seeds: [NEWCOMER], ...(host === OTHER && { name: SEED }) })
+  const service = ({ cluster }) => void cluster.start({ waitForPredecessorMs: 10_000 })
+  await using sim = new Simulation({ seed: 1, members: [SEED, NEWCOMER], options, service })
+  await sim.run(7919)
+  const reasons = []
+  sim.cluster(NEWCOMER).on('leave', (_, reason) => reasons.push(reason))
+  const lossUntil = sim.now + 317
+  sim.on('packet', ({ from, to }) => (from === SEED && to === NEWCOMER && sim.now < lossUntil ? 'drop' : 'pass'))
+  const leaving = sim.cluster(SEED).leave()
+  sim.add(OTHER)
+  await sim.settle(leaving)
+  await sim.run(2917)
+  expect(reasons).toEqual(['left'])
+  expect(sim.cluster(OTHER).state).toBe('running')
 })
 
 describe('D1 A lone seed whose newcomer has died before its validation', () => {

@@ -78,6 +78,8 @@ interface Unproven {
   isIntroduced: boolean
   /** See {@link ProofOfLife.oweClaim}. */
   isOwedClaim?: boolean
+  /** See {@link ProofOfLife.onLeaveSent}. */
+  isToldOfLeave?: boolean
   /** The latest claim that came from a member or a list, rather than from an unverified sender. */
   reported?: Claim
   /** What its latest packet says of others: that counts too once it has answered. Bound: what fits a packet. */
@@ -109,6 +111,8 @@ export interface Proof {
   readonly tookMs: number | undefined
   /** See {@link ProofOfLife.oweClaim}. */
   readonly isOwedClaim?: boolean
+  /** The acked packet had this member's `left` claim. */
+  readonly knowsOfLeave?: boolean
 }
 
 export interface ProofOfLifeParts {
@@ -224,7 +228,8 @@ export class ProofOfLife {
     else this.#parts.replyTimes.onLoss()
     this.#parts.budget.refund('validation', now)
     const isPrompt = now - askedAt <= promptMs(this.#parts.settings)
-    return this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
+    const proof = this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
+    return proof && unproven.isToldOfLeave && sequence === unproven.sequence ? { ...proof, knowsOfLeave: true } : proof
   }
 
   /** The same for the ack to an introduction that was sent to that address. */
@@ -244,6 +249,12 @@ export class ProofOfLife {
   oweClaim(life: Life): void {
     const unproven = this.#find(life)
     if (unproven !== undefined) unproven.isOwedClaim = true
+  }
+
+  /** This member's `left` claim has gone with a counter-ping. Only the first counts, since later ones share their number with plain pings. */
+  onLeaveSent(life: Life): void {
+    const unproven = this.#find(life)
+    if (unproven?.asked === 1) unproven.isToldOfLeave = true
   }
 
   isIntroduced(life: Life): boolean {

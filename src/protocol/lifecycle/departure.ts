@@ -112,6 +112,7 @@ export class Departure {
   /** For how long the last phase has lasted. Stalls of this member do not count. */
   #triedMs = 0
   #nextAt: Instant
+  #isOverdue = false
   #over = false
 
   constructor(parts: DepartureParts, timeoutMs: number, now: Instant, lingersUntil: (patienceMs: number) => Instant | undefined = () => undefined) {
@@ -126,23 +127,33 @@ export class Departure {
     this.#retriesLeft = parts.replyTimes.isLossy ? RETRIES_UNDER_LOSS : 1
   }
 
+  /** Whether this member would have closed by now, but for a newcomer. */
+  get isOverdue(): boolean {
+    return this.#isOverdue
+  }
+
   answered(sequence: Sequence, answerer: Life, now: Instant): boolean {
     if (this.#asked.get(sequence) !== answerer.name) return false
     this.#asked.delete(sequence)
+    this.onAcknowledged(answerer, now)
+    return true
+  }
+
+  /** That peer has acked a packet with this member's `left` claim. */
+  onAcknowledged({ name }: Life, now: Instant): void {
     // The retries have ended before there was any helper.
     if (this.#acknowledged.size === 0 && this.#retriesLeft === 0) {
       this.#phase = 'retrying'
       this.#retriesLeft = 1
     }
-    this.#acknowledged.add(answerer.name)
+    this.#acknowledged.add(name)
     if (this.#phase !== 'gossiping') this.#nextAt = later(now, this.#waitMs(this.#asked.size))
-    return true
   }
 
   duties(now: Instant): void {
     if (this.#over) return
     if (this.#awaitsNewcomer(now)) this.#parts.proofs.duties(now)
-    if (this.#hasSpread()) return this.#awaitsNewcomer(now) || now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
+    if (this.#hasSpread()) return this.#onSpread(now)
     if (now >= this.#deadline) return this.#onTimeout(now)
     if (now < this.#nextAt) return
     if (this.#phase === 'introducing') this.#introduce(now)
@@ -216,6 +227,12 @@ export class Departure {
     const silent = this.#silent
     const told = sample(random, silent.length > 0 ? silent : members.peers, AT_ONCE, () => true)
     for (const peer of told) this.#tell(peer, now)
+  }
+
+  #onSpread(now: Instant): void {
+    if (now < (this.#lingersUntil() ?? now)) return
+    if (this.#awaitsNewcomer(now)) this.#isOverdue = true
+    else this.#end(true)
   }
 
   /** Peers are told however short the time, and gossip the leave to the rest. */

@@ -59,6 +59,10 @@ export class AckRouter {
     if (standing === 'verified') responder.ackCounterPing(ack, from, now)
     const proof = isDirect ? proofs.answered(sequence, target, now) : undefined
     if (proof !== undefined) this.#onValidated(proof, received, now)
+    if (proof?.knowsOfLeave) {
+      this.departure?.onAcknowledged(target, now)
+      return this.departure?.duties(now)
+    }
     if (proof !== undefined || detector.results.onAck(sequence, target, helper, now))
       this.#readReports(ack, proof, received, now)
     else counters.ignored.unexpected++

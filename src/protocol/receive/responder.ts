@@ -6,6 +6,7 @@ import type { Reach } from '../detection/reach.ts'
 import type { Gossip } from '../gossip/gossip.ts'
 import { asksForPlainAck } from '../gossip/introduction.ts'
 import type { Introductions } from '../gossip/introductions.ts'
+import type { Departure } from '../lifecycle/departure.ts'
 import type { Join } from '../lifecycle/join.ts'
 import type { Greetings } from '../lists/greetings.ts'
 import { lacksOnlyAnswer, type MemberRules } from '../members/rules.ts'
@@ -33,6 +34,8 @@ export interface ResponderParts {
 }
 
 export class Responder {
+  /** Defined once this member is leaving. */
+  departure: Departure | undefined
   readonly #parts: ResponderParts
 
   constructor(parts: ResponderParts) {
@@ -44,6 +47,9 @@ export class Responder {
     const { members, memberRules, reach, detector, writer, join } = this.#parts
     if (ping.target !== memberRules.self.name || ping.targetInstance !== memberRules.self.instance)
       return this.#onMisdirected(ping, received, now)
+    // A successor would take an ack to mean that the name is still in use (N3).
+    if (sender.name === memberRules.self.name && this.departure?.isOverdue)
+      return writer.bare(received.from, { kind: 'not-me', sequence: ping.sequence })
     reach.asked(now)
     detector.onPing(sender.name, now)
     join.onKnown(sender, received.isIntroduction, now)
@@ -96,12 +102,14 @@ export class Responder {
     // If the two introductions have crossed, each ack validates its sender.
     const reply = { ...ack, counterPing: introductions.awaits(sender) ? undefined : proofs.counterPing(sender) }
     introductions.onIntroduction(sender, now)
-    const isNews = memberRules.announced && (received.reportsRemoval || memberRules.self.state === 'left')
+    const hasLeft = memberRules.self.state === 'left'
+    const isNews = hasLeft || (memberRules.announced && received.reportsRemoval)
     const self = isNews ? members.get(members.self) : undefined
     // As many bytes as the ping has are set aside for the ack.
     const excess = self && Math.max(0, writer.weigh(reply) + codec.encodeUpdate(self).length - received.size)
     const isCarried = self !== undefined && spend(received.allowance, excess ?? 0)
     if (self !== undefined && !isCarried) proofs.oweClaim(sender)
+    if (isCarried && hasLeft && reply.counterPing !== undefined) proofs.onLeaveSent(sender)
     if (isCarried) writer.entries(to, reply, [self], 1)
     else if (reply.counterPing !== undefined) writer.bare(to, reply)
     else return false
