@@ -144,6 +144,8 @@ it('N3 A seed that only waits for a distant newcomer gives up its name to a succ
   const leaving = sim.cluster(SEED).leave()
   await sim.runUntil(() => sim.cluster(NEWCOMER).member(SEED) !== undefined)
   sim.add(OTHER)
+  const warnings = []
+  sim.cluster(OTHER).on('warning', ({ code }) => warnings.push(code))
   for (const host of [SEED, NEWCOMER]) {
     sim.link(host, OTHER, { latencyMs: 1.3 })
     sim.link(OTHER, host, { latencyMs: 1.3 })
@@ -151,6 +153,7 @@ it('N3 A seed that only waits for a distant newcomer gives up its name to a succ
   await sim.settle(leaving)
   await sim.run(2917)
   expect(sim.cluster(OTHER).state).toBe('running')
+  expect(warnings).not.toContain('ROLLCALL_NAME_TAKEN')
   expect(sim.cluster(NEWCOMER).member(SEED)?.address).toEqual(sim.cluster(OTHER).self.address)
 })
 

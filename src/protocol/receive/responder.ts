@@ -12,7 +12,15 @@ import type { Greetings } from '../lists/greetings.ts'
 import { lacksOnlyAnswer, type MemberRules } from '../members/rules.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { PacketWriter } from '../packet-writer.ts'
-import { type Address, type Codec, type Instant, type Life, type Message, sameAddress } from '../types.ts'
+import {
+  type Address,
+  type Codec,
+  type Instance,
+  type Instant,
+  type Life,
+  type Message,
+  sameAddress,
+} from '../types.ts'
 import type { Received } from './classify.ts'
 
 type Ping = Extract<Message, { kind: 'ping' }>
@@ -37,6 +45,7 @@ export class Responder {
   /** Defined once this member is leaving. */
   departure: Departure | undefined
   readonly #parts: ResponderParts
+  #toldSuccessor: Instance | undefined
 
   constructor(parts: ResponderParts) {
     this.#parts = parts
@@ -47,9 +56,7 @@ export class Responder {
     const { members, memberRules, reach, detector, writer, join } = this.#parts
     if (ping.target !== memberRules.self.name || ping.targetInstance !== memberRules.self.instance)
       return this.#onMisdirected(ping, received, now)
-    // A successor would take an ack to mean that the name is still in use (N3).
-    if (sender.name === memberRules.self.name && this.departure?.isOverdue)
-      return writer.bare(received.from, { kind: 'not-me', sequence: ping.sequence })
+    if (sender.name === memberRules.self.name && this.departure?.isOverdue) return this.#onSuccessor(ping, received)
     reach.asked(now)
     detector.onPing(sender.name, now)
     join.onKnown(sender, received.isIntroduction, now)
@@ -114,6 +121,13 @@ export class Responder {
     else if (reply.counterPing !== undefined) writer.bare(to, reply)
     else return false
     return true
+  }
+
+  /** It would take an ack to mean that the name is in use, and a second `not-me` to report a refused duplicate (N3). */
+  #onSuccessor({ sequence }: Ping, { packet: { sender }, from }: Received): void {
+    if (sender.instance === this.#toldSuccessor) return
+    this.#toldSuccessor = sender.instance
+    this.#parts.writer.bare(from, { kind: 'not-me', sequence })
   }
 
   #onMisdirected({ target, targetInstance, sequence }: Ping, { from, allowance }: Received, now: Instant): void {
