@@ -504,8 +504,11 @@ export class Engine {
 
   #depart(deadline: Instant, flushUntil: Instant, now: Instant): void {
     if (this.#departure !== undefined) return
+    const { memberRules, join, members, outbox } = this.#parts
     // Nobody lists an observer. And while a newcomer asks who has its name, its good-bye would be about the name's holder.
-    if (this.#parts.memberRules.observes || this.#parts.join.awaitsName) return this.#parts.outbox.tell({ type: 'departed', spread: true })
+    if (memberRules.observes) return outbox.tell({ type: 'departed', spread: true })
+    // Any peer that it lists by then has found it, and will report it as failed.
+    if (join.awaitsName) return outbox.tell({ type: 'departed', spread: !members.peers.some(({ isListed }) => isListed) })
     this.#parts.layers.onDepart(now)
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
     this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, (patienceMs) => (this.#parts.layers.lingers(patienceMs) ? flushUntil : undefined))
