@@ -18,7 +18,11 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 app.locals.cluster = cluster
 
 const server = app.listen(Number(HTTP_PORT), HOST)
-server.once('listening', () => cluster.start().catch(console.error)) // `closed` ends the process
+server.once('listening', () => {
+  cluster.start().catch((error) => {
+    if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
+  })
+})
 
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {

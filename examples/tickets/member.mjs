@@ -21,7 +21,9 @@ process.once('SIGTERM', async () => {
   server.close(() => cluster.leave().then(() => redis.disconnect()))
 })
 
-cluster.start().catch(console.error) // `closed` ends the process
+cluster.start().catch((error) => {
+  if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
+})
 void cluster.closed.then((error) => {
   if (error === undefined) return
   console.error(error)
