@@ -22,6 +22,7 @@ const COMMITS = {
   '0.12': '804de028f0948bb7a74d03c25db7854c7b62f5eb',
   '0.13': 'f57ba73e9938455c54ac47ab821fec0ee1de6e85',
   '0.14': '8018ea21ee1ca57a2182c4c0d23e9f7549d28260',
+  '0.15': 'a33dd8732cfe42c2e45fca84152f7560786a0c84',
 } as const
 
 export type Release = keyof typeof COMMITS

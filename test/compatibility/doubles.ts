@@ -125,4 +125,5 @@ export const DOUBLES = {
   '0.12': SINCE_0_12,
   '0.13': SINCE_0_12,
   '0.14': SINCE_0_12,
+  '0.15': SINCE_0_12,
 } as const

@@ -139,6 +139,8 @@ const SINCE_0_12 = {
 
 const SINCE_0_13 = { ...SINCE_0_12, 'guide/server-test.mjs': /^$/, 'guide/deadline.mjs': /^$/ }
 
+const SINCE_0_14 = { ...SINCE_0_13, 'guide/server-test.mjs': /^10 runs/ }
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -160,7 +162,8 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.11': SINCE_0_11,
   '0.12': SINCE_0_12,
   '0.13': SINCE_0_13,
-  '0.14': { ...SINCE_0_13, 'guide/server-test.mjs': /^10 runs/ },
+  '0.14': SINCE_0_14,
+  '0.15': { ...SINCE_0_14, 'guide/without-clocks.mjs': /^$/ },
 }
 
 /** The programs of a release, without those that a later release runs unchanged and with the same expectation. */
@@ -219,6 +222,7 @@ function shortenSearches(release: Release, project: string) {
     for (const file of ['faults-test.js', 'shop.sim.js']) rewrite(join(examples, 'roles', file), /\.ts'/g, ".js'")
   }
   if (isSince('0.13')) rewrite(join(guide, 'deadline.mjs'), /faults:/, `runs: ${RUNS}, faults:`)
+  if (isSince('0.15')) rewrite(join(guide, 'without-clocks.mjs'), /runs: \d+/, `runs: ${RUNS}`)
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {

@@ -11,8 +11,8 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/apis.js']
 const THREAD = 'dist/src/net/thread/entry.js'
 
-/** The size that `npm pack` reports, and what this release adds on purpose: the CommonJS copy. */
-const LAST_TARBALL = { release: '0.14', bytes: 3_900_389, acceptedBytes: 0 }
+/** The size that `npm pack` reports, and the bytes that the next release may add on purpose. */
+const LAST_TARBALL = { release: '0.15', bytes: 3_923_353, acceptedBytes: 0 }
 
 const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
 

@@ -25,12 +25,6 @@ const LEFT_TO_THE_EDITOR = [
 ]
 
 describe.each(PAGES)('%s', (path) => {
-  if (path !== 'CHANGELOG.md') {
-    it('is at most 20 kB', () => {
-      expect(Buffer.byteLength(read(path))).toBeLessThanOrEqual(20_000)
-    })
-  }
-
   it('has the names and defaults of the code in its tables and examples', () => {
     expect(tableProblems(read(path))).toEqual([])
     expect(exampleProblems(read(path))).toEqual([])

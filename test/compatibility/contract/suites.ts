@@ -68,6 +68,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.12': [],
   '0.13': [],
   '0.14': [],
+  '0.15': [],
 }
 
 /** The suites import nothing else of the package. */

@@ -50,6 +50,12 @@ function propertyWith(fault: string): Kind['write'] {
   return (release) => seeds(40).map((seed) => swarmText(release, worlds, { seed }))
 }
 
+function withBackend(...kinds: string[]): Kind['write'] {
+  const worlds = { generator: 'targeted', isProperty: true, kinds }
+  const code = { service() {}, backends: { store: { entry: import.meta.url } } }
+  return (release) => seeds(40).map((seed) => swarmText(release, worlds, { seed }, code))
+}
+
 function harsh(release: Release) {
   return { generator: 'targeted', kinds: load(release, './dist/sim/scenario/constraints.js').HARSH_FAULTS }
 }
@@ -113,16 +119,8 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
       seeds(200).map((seed) => swarmText(release, { ...harsh(release), isProperty: true }, { seed }, { service() {} })),
     replays: ['"unplannedStops"'],
   },
-  failover: {
-    since: '0.14',
-    write: (release) => {
-      const worlds = { generator: 'targeted', isProperty: true, kinds: ['failover', 'silent-failover'] }
-      return seeds(40).map((seed) =>
-        swarmText(release, worlds, { seed }, { service() {}, backends: { store: { entry: import.meta.url } } }),
-      )
-    },
-    replays: ['"failover"', '"silent"'],
-  },
+  failover: { since: '0.14', write: withBackend('failover', 'silent-failover'), replays: ['"failover"', '"silent"'] },
+  'proxied-failover': { since: '0.15', write: withBackend('failover'), replays: ['"proxied"'] },
 }
 
 export function scenarioKindsOf(release: Release): [folder: string, kind: Kind][] {
