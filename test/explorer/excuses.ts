@@ -1,4 +1,5 @@
 /** When the oracle lets a broken rule pass. Each excuse quotes a limit of guarantees.md, and is no wider than that limit. */
+import type { LeaveReason } from '../../src/index.ts'
 import { isRunning, type Process, type World } from './world.ts'
 
 /** What the oracle knows of a broken rule: `observer` has removed `peer`. */
@@ -6,6 +7,7 @@ export interface Case {
   readonly world: World
   readonly observer: Process
   readonly peer: Process
+  readonly reason: LeaveReason
   /** When a process first listed another. */
   readonly listedAt: (observer: Process, peer: Process) => number | undefined
 }
@@ -27,6 +29,10 @@ function stalledMs({ stalls }: Process): number {
 
 function hasLoss({ packets, cuts, healedAt }: World): boolean {
   return packets.lost + packets.delayed + cuts.length > 0 || healedAt !== undefined
+}
+
+function overlaps(start: number, end: number): (fault: { from: number; until: number }) => boolean {
+  return ({ from, until }) => from <= end && until >= start
 }
 
 /** A broken link is no outage while a third member reaches both ends throughout. */
@@ -55,15 +61,25 @@ export const STALL_WITH_LOSS: Excuse = {
 
 export const FIRST_LIST: Excuse = {
   guarantee: 'A peer joins only after it has answered',
-  limit: "If a seed leaves after sending that list, and the newcomer's introduction is delayed",
-  applies({ world, observer, peer, listedAt }) {
-    const hasSentSince = (kind: string, at: number): boolean =>
-      (peer.sentAt.get(`${kind} ${observer.host}`) ?? -1) >= at
-    // A newcomer introduces itself when it lists the seed, and the seed acks that.
-    const introducedAt = listedAt(observer, peer)! + world.setUp.latencyMs[0]
+  limit:
+    "If a seed leaves after sending that list, and the newcomer's introduction is delayed, the reason can be `failed`. " +
+    'A stall of either member during the join can have the same effect.',
+  applies({ world, observer: newcomer, peer: seed, reason, listedAt }) {
+    const lastSent = (kind: string): number => seed.sentAt.get(`${kind} ${newcomer.host}`) ?? -Infinity
+    const listSentAt = lastSent('page')
+    // The join is over once the seed lists the newcomer.
+    const leftDuringJoin = listSentAt >= newcomer.startedAt && listedAt(seed, newcomer) === undefined
+    if (reason !== 'failed' || !leftDuringJoin) return false
+
+    // A newcomer introduces itself when it lists the seed. The seed acks that, and the newcomer acks in turn.
+    const introducedAt = listedAt(newcomer, seed)!
+    const joinDueAt = Math.max(introducedAt, listSentAt) + 1.5 * world.roundTripMs
+    if ([...newcomer.stalls, ...seed.stalls].some(overlaps(newcomer.startedAt, joinDueAt))) return true
+
+    const linkFaults = world.linkFaults.filter(({ ends }) => ends.includes(newcomer.host) && ends.includes(seed.host))
     // A process that has moved probes its predecessor first.
-    const isDelayed = observer.hasMoved || observer.stalls.length > 0 || hasLoss(world)
-    return isDelayed && hasSentSince('page', observer.startedAt) && !hasSentSince('ack', introducedAt)
+    const isDelayed = newcomer.hasMoved || linkFaults.some(overlaps(listSentAt, joinDueAt))
+    return isDelayed && lastSent('ack') < introducedAt + world.setUp.latencyMs[0]
   },
 }
 

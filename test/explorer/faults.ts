@@ -47,13 +47,15 @@ function unlessUnread({ effect, inject }: Fault): Fault {
   return { inject, effect: (world, packet) => (isUnread(world, packet) ? undefined : effect(world, packet)) }
 }
 
-function lose(world: World): PacketVerdict {
+function lose(world: World, { from, to, at }: Packet): PacketVerdict {
   world.packets.lost++
+  world.linkFaults.push({ ends: [from, to], from: at, until: at })
   return 'drop'
 }
 
-function delay(world: World, delayMs: number): PacketVerdict {
+function delay(world: World, { from, to, at }: Packet, delayMs: number): PacketVerdict {
   world.packets.delayed++
+  world.linkFaults.push({ ends: [from, to], from: at, until: at })
   world.after(delayMs)
   return { delayMs }
 }
@@ -94,8 +96,8 @@ function atEnd(end: 'from' | 'to', name: string, { applies, waitsForTurn, inject
 const NETWORK_FAULTS = {
   drop: unlessUnread(onPacket('drop', lose)),
   /** The packet arrives just after a handshake has repeated it. */
-  slow: onPacket('slow', (world) => delay(world, 1.2 * world.setUp.requestTimeoutMs)),
-  late: onPacket('late', (world) => delay(world, longMs(world))),
+  slow: onPacket('slow', (world, packet) => delay(world, packet, 1.2 * world.setUp.requestTimeoutMs)),
+  late: onPacket('late', (world, packet) => delay(world, packet, longMs(world))),
   duplicate: unlessUnread(onLink('duplicate', (world, { from, to }) => world.duplicate(from, to))),
   cut: onLink('cut', (world, { from, to }) => world.cut(from, to, longMs(world))),
 }

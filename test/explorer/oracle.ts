@@ -4,6 +4,7 @@
  */
 import type { LeaveReason, Member } from '../../src/index.ts'
 import {
+  type Case,
   DELAYED_DETECTION,
   type Excuse,
   FIRST_LIST,
@@ -44,6 +45,8 @@ export interface Violation {
   readonly rule: Rule
   readonly detail: string
 }
+
+type Removal = Pick<Case, 'observer' | 'peer' | 'reason'>
 
 type EventType = keyof typeof MAY_FOLLOW
 
@@ -137,11 +140,11 @@ export class Oracle {
   }
 
   /** Records a violation, unless a limit of the manual excuses it. */
-  report(rule: Rule, detail: string, observer?: Process, peer?: Process): void {
+  report(rule: Rule, detail: string, removal?: Removal): void {
     const world = this.#world
     const listedAt = (one: Process, other: Process): number | undefined => this.#views.get(one)!.listedAt.get(other)
     const excuses: readonly Excuse[] = RULES[rule]
-    const excuse = excuses.find(({ applies }) => applies({ world, observer: observer!, peer: peer!, listedAt }))
+    const excuse = excuses.find(({ applies }) => applies({ ...removal!, world, listedAt }))
     if (excuse !== undefined) return world.log?.(`excused: ${rule} ("${excuse.limit}")`)
     if (this.violations.some((violation) => violation.rule === rule)) return
     this.violations.push({ rule, detail })
@@ -189,7 +192,7 @@ export class Oracle {
     if (reason === 'left') left.add(peer)
 
     this.#checkList(observer, event)
-    if (reason !== undefined) this.#checkRemoval(observer, peer, reason, event)
+    if (reason !== undefined) this.#checkRemoval({ observer, peer, reason }, event)
   }
 
   #checkList(observer: Process, event: string): void {
@@ -205,20 +208,21 @@ export class Oracle {
     if (addresses.size < peers.length) this.report('an address has one listed peer', event)
   }
 
-  #checkRemoval(observer: Process, peer: Process, reason: LeaveReason, event: string): void {
+  #checkRemoval(removal: Removal, event: string): void {
+    const { peer, reason } = removal
     const { now, bounds, processes } = this.#world
     const hasSuccessor = this.#world.processOn(peer.host) !== peer
     if ((reason === 'left' && peer.leftAt === undefined) || (reason === 'replaced' && !hasSuccessor)) {
       this.report('the reason of a leave is true', event)
     }
     if (isRunning(peer)) {
-      this.report('brief faults remove nobody', event, observer, peer)
+      this.report('brief faults remove nobody', event, removal)
     } else if (peer.failedAt === undefined) {
-      if (reason !== 'left') this.report('a graceful leave is reported as left', event, observer, peer)
+      if (reason !== 'left') this.report('a graceful leave is reported as left', event, removal)
     } else if (now - peer.failedAt > bounds.detectionMostMs) {
       if (processes.some((other) => other !== peer && other.failedAt !== undefined)) return
       const detail = `${event} after ${Math.round(now - peer.failedAt)} ms`
-      this.report('a single failure is detected within detectionMostMs', detail, observer, peer)
+      this.report('a single failure is detected within detectionMostMs', detail, removal)
     }
   }
 

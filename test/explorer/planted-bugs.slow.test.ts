@@ -1,10 +1,10 @@
 /** The oracle is worth what it catches. Each bug here makes the members break one of its rules. */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { FaultName } from './faults.ts'
 import { type Library, loadLibrary } from './library.ts'
 import type { OperationName } from './operations.ts'
 import { type Rule, RULES } from './oracle.ts'
-import { explore } from './runner.ts'
+import { explore, type Injection, play } from './runner.ts'
 
 interface Bug {
   readonly operation: OperationName
@@ -124,4 +124,58 @@ it.each(Object.keys(RULES) as Rule[])('The oracle notices a violation of "%s"', 
     if (broken.has(rule)) break
   }
   expect(broken).toContain(rule)
+})
+
+describe('The limit of the first list', () => {
+  const rule = 'a graceful leave is reported as left'
+  const situation = { setUp: 'young', operation: 'join', size: 2, seed: 1 } as const
+  // The packets of a join.
+  const [HELLO, LIST, INTRODUCTION, VALIDATION] = [0, 3, 4, 6]
+  const leave: Injection = { packet: LIST, fault: 'leave-from' }
+
+  /** No leave tells anybody, so each run breaks the rule, and only the excuse decides. */
+  async function isExcused(...plan: Injection[]): Promise<boolean> {
+    const lines: string[] = []
+    const { violations, missed } = await play(withBug(BUGS[rule]), situation, plan, {
+      print: (line) => lines.push(line),
+    })
+    expect(missed).toEqual([])
+    expect(lines).toContainEqual(expect.stringContaining('m1#1 emits leave for m0#0 (failed)'))
+    return !violations.some((violation) => violation.rule === rule)
+  }
+
+  const stalls = ['stall-from', 'stall-to'] as const
+  const delays = ['drop', 'slow', 'late', 'cut'] as const
+
+  it.each([...stalls, ...delays])('excuses the fault %s at the introduction', async (fault) => {
+    expect(await isExcused(leave, { packet: INTRODUCTION, fault })).toBe(true)
+  })
+
+  it('excuses no leave during a join without a stall or a delay', async () => {
+    for (let packet = LIST; packet <= VALIDATION; packet++) {
+      expect(await isExcused({ packet, fault: packet % 2 === 1 ? 'leave-from' : 'leave-to' })).toBe(false)
+    }
+    expect(await isExcused(leave, { packet: INTRODUCTION, fault: 'duplicate' })).toBe(false)
+  })
+
+  it.each([...stalls, 'drop', 'slow', 'late'] as const)(
+    'does not excuse the fault %s after the join',
+    async (fault) => {
+      expect(await isExcused(leave, { packet: INTRODUCTION + 3, fault })).toBe(false)
+    },
+  )
+
+  it('does not excuse a loss before the list was sent', async () => {
+    // The loss adds a nack and a second hello.
+    expect(await isExcused({ packet: HELLO, fault: 'drop' }, { ...leave, packet: LIST + 2 })).toBe(false)
+  })
+
+  it('does not excuse a leave after a join that survived its stall', async () => {
+    const stall: Injection = { packet: INTRODUCTION, fault: 'stall-from' }
+    const lines: string[] = []
+    await play(withBug(BUGS[rule]), situation, [stall], { print: (line) => lines.push(line) })
+    const afterJoin = lines.slice(lines.findIndex((line) => line.includes('m0#0 emits join')))
+    const packet = Number(/(\d+): \w+ m0 > m1/.exec(afterJoin.join('\n'))![1])
+    expect(await isExcused(stall, { packet, fault: 'leave-from' })).toBe(false)
+  })
 })

@@ -73,6 +73,8 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
   /** Links that were cut in one direction. */
   readonly cuts: { readonly from: string; readonly to: string; readonly at: number }[] = []
   readonly packets = { lost: 0, delayed: 0 }
+  /** When a link lost or delayed what was sent over it: one packet, or all during a cut. */
+  readonly linkFaults: { readonly ends: readonly string[]; readonly from: number; readonly until: number }[] = []
   /** The injected faults so far. */
   faultCount = 0
   readonly silentHosts = new Set<string>()
@@ -248,6 +250,7 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
 
   cut(from: string, to: string, ms: number): void {
     this.cuts.push({ from, to, at: this.now })
+    this.linkFaults.push({ ends: [from, to], from: this.now, until: this.now + ms })
     this.sim.cut([from], [to])
     this.after(ms, () => this.sim.heal([from], [to]))
   }
