@@ -47,6 +47,8 @@ export interface Client<M, Event = unknown> {
   readonly stats?: object
   /** The layer takes commands from now on. Earlier ones were dropped. */
   onBound?(): void
+  /** The socket is bound. With the thread this comes later than {@link onBound}. */
+  onSocket?(): void
   /** start() has resolved. */
   onStarted?(): void
   onEvent?(event: Event): void

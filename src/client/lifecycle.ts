@@ -7,6 +7,8 @@ export type ClusterState = 'idle' | 'starting' | 'running' | 'leaving' | 'closed
 export class Lifecycle {
   readonly observes: boolean
   state: ClusterState = 'idle'
+  /** False while a `keys` function has not returned, which may itself await a call. */
+  hasKeys: boolean = false
   isBound: boolean = false
   /** Within a handler, `state` follows only once that handler has returned. */
   isLeaveCalled: boolean = false
@@ -17,6 +19,11 @@ export class Lifecycle {
 
   get isActive(): boolean {
     return this.state === 'starting' || this.state === 'running'
+  }
+
+  /** Whether start() is waiting for nothing but the socket. */
+  get isOpening(): boolean {
+    return !this.isBound && this.hasKeys && this.state === 'starting' && !this.observes
   }
 
   checkIsMember(): void {

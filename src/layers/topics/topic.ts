@@ -41,8 +41,10 @@ export interface Topic<T = unknown, M = unknown> {
    * Sends up to 1 MiB of plain data, binary data and dates to the other members that subscribe. The message is queued
    * within the call. The promise waits only under backpressure, and does not confirm delivery.
    *
-   * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent, and with `ROLLCALL_STATE` before start(), after
-   * leave() and for an observer.
+   * While start() is under way, up to 16 MiB of messages wait for the socket, once a `keys` function has returned.
+   *
+   * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent. Rejects with `ROLLCALL_STATE` before start(), if it
+   * cannot wait or the start fails, after leave(), and for an observer.
    */
   publish(data: T): Promise<void>
   /**
