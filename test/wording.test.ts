@@ -39,11 +39,11 @@ describe('printed text', () => {
     expect(messages.filter(isNonstandard)).toEqual([])
   })
 
-  it('has only codes that the errors page explains', () => {
-    const page = read('src/docs/errors.md')
+  it('has exactly the codes that have a heading on the errors page', () => {
+    const headings = [...read('src/docs/errors.md').matchAll(/^### `(\w+)`\n\n[^#<]/gm)].map(([, code]) => code)
     const strings = new Set([...stringsIn('src'), ...stringsIn('sim')])
     const codes = [...strings].filter((text) => /^(ROLLCALL|SIMULATION|PROPERTY)_[A-Z_]+$/.test(text))
     expect(codes).toEqual(expect.arrayContaining(['ROLLCALL_KEY', 'SIMULATION_CHECK', 'PROPERTY_FAILED']))
-    expect(codes.filter((code) => !VARIABLES.includes(code) && !page.includes(`\`${code}\``))).toEqual([])
+    expect(new Set(headings)).toEqual(new Set(codes.filter((code) => !VARIABLES.includes(code))))
   })
 })

@@ -5,7 +5,8 @@
  *     <!-- table: settings -->
  *     <!-- end -->
  *
- * A list whose items begin with a name counts as a table. A page that shows an API by example has one of these instead.
+ * A list whose items begin with a name counts as a table. So do the headings of a table of error codes.
+ * A page that shows an API by example has one of these instead.
  * Its code must then have every name of those tables, and with `defaults` also each default on the same line:
  *
  *     <!-- names: links -->
@@ -173,7 +174,8 @@ function tablesIn(markdown: string): ReadonlyMap<string, Rows> {
     const rows = lines.map((line) => line.replaceAll('`', '').split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim()))
     const items = [...block.matchAll(/^- `(\w+)`(.*)/gm)].map(([, first = '', rest = '']) => [first, rest])
     // Fault kinds are shown in groups, so each quoted word counts as a row.
-    const shown = name === 'faults' ? [...block.matchAll(/`([\w-]+)`/g)].map(([, kind = '']) => [kind]) : [...rows, ...items]
+    const words = name === 'faults' ? /`([\w-]+)`/g : name.endsWith('errors') ? /^### `(\w+)`$/gm : undefined
+    const shown = words === undefined ? [...rows, ...items] : [...block.matchAll(words)].map(([, word = '']) => [word])
     tables.set(name, [...(tables.get(name) ?? []), ...shown])
   }
   return tables
