@@ -32,17 +32,21 @@ it('The picture in the READMEs is what the simulator draws now', async () => {
 it('The first simulation guide shows the failure that its test prints, and the picture of its replay', () => {
   const { status, stdout } = runHelloTest()
   expect(status).toBe(1)
-  const [printed = '', replay] = /PropertyError: [^]*?(replay: .*)/.exec(stdout) ?? []
+  const [printed = '', replay] = /PropertyError: [^]*?(replay: .*)[^]*?(?=\n +at )/.exec(stdout) ?? []
   // The guide's prose relies on these.
   expect(printed).toMatch(/no request fails[^]*bridged by m\d[^]*is called with/)
-  expect(stdout).toMatch(/The requests [^]*The last events/)
-  const message = printed
+  expect(printed).toMatch(/The requests [^]*m1: GET .* 502 [^]*The last events/)
+  expect(printed).toMatch(/m1: join m0 \(also m2, until 2 ms\)[^]*cut m1 -> m2[^]*m1: TCP connect to m2:8080 stalls/)
+  expect(printed).not.toContain(': leave ')
+  const parts = printed
     .replaceAll(/^ {2}/gm, '')
-    .replaceAll(/(?<=: ).*(rollcall-seed-\d+)-\w+[/\\]/g, '/tmp/$1-XXXXXX/')
-  expect(read(GUIDE)).toContain('```log\n')
+    .replaceAll(/(?<=^ +|: )\S.*(rollcall-seed-\d+)-\w+[/\\]/gm, '/tmp/$1-XXXXXX/')
+    .replaceAll(/^( +[\d.]+ ms .{130}\S*) .*/gm, '$1 …')
+    .split(/\n\n(?=Report: |Seed \d+, at )/)
+  expect(read(GUIDE).match(/```log\n/g)).toHaveLength(parts.length)
   expectRecorded(
     GUIDE,
-    read(GUIDE).replace(/(?<=```log\n)[^]*?(?=```)/, () => `${message}\n`),
+    read(GUIDE).replaceAll(/(?<=```log\n)[^]*?(?=```)/g, () => `${parts.shift()}\n`),
   )
 
   // A run that fails at its end is repeated with more time, but the report shows the first.
