@@ -12,6 +12,8 @@ it('Each file that an example names is shipped with it', () => {
       .replaceAll(/\$\{(?:extension|extname\(import\.meta\.filename\))\}/g, extname(path))
       .split('\n')
       .filter((line) => /import\.meta|['`]\.\.?\//.test(line))
+      // TypeScript resolves an import of `./a.js` to `a.ts`.
+      .map((line) => (path.endsWith('.ts') ? line.replace(/^(import .*)\.js'$/, "$1.ts'") : line))
       .flatMap((line) => line.match(FILE_NAME) ?? [])
       .map((name) => join(dirname(path), name)),
   )
