@@ -23,7 +23,6 @@ const RECIPES = [
   { path: 'dist/examples/guide/production.js', keys: ORDINARY_KEY, defaultName: 'shop-production' },
   { path: 'dist/examples/gateway/gateway.js', keys: ORDINARY_KEY },
   { path: 'dist/examples/guide/singleton.js' },
-  { path: 'dist/examples/member.js' },
   { path: 'dist/examples/service.js', keys: ORDINARY_KEY },
   { path: 'dist/examples/tutorial/main.js', keys: ORDINARY_KEY },
   { path: 'examples/guide/counter.mjs', keys: ORDINARY_KEY },

@@ -4,8 +4,9 @@ import { read, repositoryFiles } from '../repository.ts'
 import { PAGES } from './pages.ts'
 import { blocksIn } from './programs.ts'
 
-/** The first two start their own processes to play a scene, and the simulator runs the others. */
+/** The first is the README's first run, the next two start their own processes to play a scene, and the simulator runs the others. */
 const NOT_DEPLOYED = [
+  'member.ts',
   'demo/service.ts',
   'pool.ts',
   'guide/hello.mjs',
