@@ -98,6 +98,7 @@ const BANS: readonly Ban[] = [
       'test/sim/play/call-timeout.slow.test.ts', 'test/sim/play/skipped-calls.slow.test.ts', 'test/sim/play/calls-per-second.slow.test.ts', 'test/sim/search/slow-service.slow.test.ts',
       'test/sim/play/end-of-faults.slow.test.ts', 'test/sim/play/supervisor.slow.test.ts', 'test/sim/play/stops.slow.test.ts', 'test/sim/search/failover.slow.test.ts', 'test/sim/parallel/', 'test/sim/play/open-calls.slow.test.ts', 'test/examples/servers.slow.test.ts',
       'test/properties/deployments.ts', 'test/properties/pools.ts', 'test/sim/search/rollouts.slow.test.ts', 'test/sim/cli/program.release.test.ts', 'test/sim/simulation/concurrent.slow.test.ts',
+      'test/sim/play/checks/busy-services.slow.test.ts',
     ],
   },
   {

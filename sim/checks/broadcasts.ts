@@ -19,6 +19,9 @@ const DELAYS: readonly FaultKind[] = ['held', 'blocked', 'busy', 'spike', 'bandw
 /** Well beyond the two minutes for which members retain a broadcast. An older one is judged and forgotten. */
 const WATCHED_MS = 300_000
 
+/** A service may broadcast until the run ends. One that gossip has missed arrives after a comparison or two, well within this time. */
+const SPREADING_MS = 10_000
+
 /** A minute's worth of the largest broadcasts at the documented rate. With fewer, overload excuses nothing. */
 const GUARANTEED_COUNT = 60 * 25
 
@@ -71,7 +74,7 @@ export function broadcastsChecker(): Checker {
       return event.type === 'failed' && life.running ? `broadcast() rejected: ${event.reason}` : undefined
     },
     end(world, quietMs) {
-      sweep(world, Infinity, quietMs)
+      sweep(world, Math.max(quietMs, world.nowMs - SPREADING_MS), quietMs)
       return violation
     },
   }

@@ -37,6 +37,12 @@ export function latencyOf(options: LatencyOptions): Latency {
   return { leastMs, spreadMs: 0, drawn: (first, second) => leastMs + medianMs * exponential(sigma * normal(first, second)) }
 }
 
+/** A latency that at most one datagram in twenty exceeds. */
+export function slowLatencyMs(options: LatencyOptions): number {
+  const { leastMs, spreadMs, drawn } = latencyOf(options)
+  return drawn?.(WORD_RANGE / 20, 0) ?? leastMs + spreadMs
+}
+
 /** Uniform from `leastMs` to `leastMs + spreadMs`. */
 export function uniformMs(leastMs: number, spreadMs: number, word: number): number {
   return leastMs + (spreadMs * (word >>> 0)) / WORD_RANGE

@@ -4,9 +4,11 @@ import { convergenceMs } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { longestSuspicionMs } from '../checks/promised.ts'
 import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
+import type { LatencyOptions } from '../kernel/latency.ts'
 import { Trace } from '../kernel/trace.ts'
 import type { SimulationStats } from '../simulation/observations.ts'
 import type { Simulation } from '../simulation/simulation.ts'
+import { metadataLagMs, RecentMetadata } from './checks/recent-metadata.ts'
 import { endMs, endsProcess, hostsOf, type Scenario, type Step } from '../scenario/scenario.ts'
 
 /**
@@ -107,6 +109,12 @@ export class Measurement<S, M> {
   /** How long the views must stay in agreement: some rounds of probes, and the suspicion that the last of them may begin. */
   get calmMs(): number {
     return this.#slowest((settings) => CALM_ROUNDS * settings.probeIntervalMs + longestSuspicionMs(settings, this.#members))
+  }
+
+  /** Follows the members' metadata from now on. The links must keep this latency, and have no faults. */
+  watchMetadata(latencyMs: LatencyOptions | undefined): RecentMetadata<S, M> {
+    const lagMs = (changing: number): number => this.#slowest((settings) => metadataLagMs(settings, { members: this.#members, changing, latencyMs }))
+    return new RecentMetadata(this.#sim, { keptMs: this.boundMs + lagMs(this.#members), lagMs })
   }
 
   /** The slowest member determines how long all take. */

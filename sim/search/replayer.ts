@@ -74,8 +74,9 @@ async function replayOnce<S, M>(
 ): Promise<LocalReplay<S, M>> {
   let formedAtMs = scenario.members === 1 || scenario.warm === true ? 0 : undefined
   const watch = (sim: Simulation<S, M>): void => {
+    const views = sim.views(() => true)
     const look = (): void => {
-      if (formedAtMs === undefined && !sim.awaitsStart && sim.converged()) formedAtMs = sim.now
+      if (formedAtMs === undefined && !sim.awaitsStart && views.holds()) formedAtMs = sim.now
     }
     sim.on('join', look).on('update', look).on('recover', look).on('leave', look)
   }

@@ -27,11 +27,18 @@ export interface HostView {
   }
 }
 
+/** Whether an observer may hold this of the subject, although the subject has other metadata by now. */
+export type MetadataTest = (subject: HostView, held: Member) => boolean
+
+/** Whether all views agree, and if not, why. */
+export type Views = Pick<Agreement, 'holds' | 'why'>
+
 const LINES_AT_MOST = 10
 const NAMES_AT_MOST = 5
 
 export class Agreement {
   readonly #hosts: readonly HostView[]
+  readonly #isRecent: MetadataTest
   /** The indices of the observer and the subject of the last difference. */
   #observer = 0
   #subject = 0
@@ -43,9 +50,10 @@ export class Agreement {
   /** A wait ends at the first agreement, so only later tests are worth the time and memory of those lists. */
   #hasHeld = false
 
-  /** `hosts` is kept, not copied: its owner changes it. */
-  constructor(hosts: readonly HostView[]) {
+  /** `hosts` is kept, not copied: its owner changes it. Without `isRecent`, only the present metadata will do. */
+  constructor(hosts: readonly HostView[], isRecent: MetadataTest = () => false) {
     this.#hosts = hosts
+    this.#isRecent = isRecent
   }
 
   holds(): boolean {
@@ -68,7 +76,7 @@ export class Agreement {
   /** One line for each of the first few observers that differ. */
   why(): string {
     const running = this.#hosts.filter((host) => host.running)
-    const lines = running.map((observer) => describe(observer, this.#hosts)).filter((line) => line !== undefined)
+    const lines = running.map((observer) => describe(observer, this.#hosts, this.#isRecent)).filter((line) => line !== undefined)
     if (lines.length === 0) return `all ${running.length} running hosts see exactly one another`
     const shown = lines.slice(0, LINES_AT_MOST - 1)
     if (lines.length > shown.length) shown.push(`and ${lines.length - shown.length} more hosts with other views`)
@@ -109,7 +117,7 @@ export class Agreement {
 
   #differs(observer: HostView | undefined, index: number): boolean {
     const subject = this.#hosts[index]
-    return observer?.running === true && subject !== undefined && difference(observer, subject, this.#hosts) !== undefined
+    return observer?.running === true && subject !== undefined && difference(observer, subject, this.#hosts, this.#isRecent) !== undefined
   }
 }
 
@@ -126,7 +134,7 @@ function isMember({ running, observes }: HostView): boolean {
 }
 
 /** What the observer has wrong about the subject. A namesake of the subject is not the subject. */
-function difference(observer: HostView, subject: HostView, hosts: readonly HostView[]): Difference | undefined {
+function difference(observer: HostView, subject: HostView, hosts: readonly HostView[], isRecent: MetadataTest): Difference | undefined {
   const self = subject.cluster.self
   if (isMember(subject) && observer !== subject && isNamesake(observer, subject)) return undefined
   const held = observer.cluster.member(self.name)
@@ -135,8 +143,13 @@ function difference(observer: HostView, subject: HostView, hosts: readonly HostV
   if (held.instance !== self.instance) return hosts.some((host) => isNamesake(host, subject) && isOlder(host, subject)) ? undefined : 'holds an older instance of'
   if (held.state !== 'alive') return 'suspects'
   if (held.address !== self.address) return 'holds an older address of'
-  // The incarnation is not compared: a refutation raises it, and an observer that never suspected gets no event that shows it.
-  return held.metadata === self.metadata || isDeepStrictEqual(held.metadata, self.metadata) ? undefined : 'holds older metadata of'
+  return holdsMetadata(held, subject, isRecent) ? undefined : 'holds older metadata of'
+}
+
+/** The incarnation is not compared: a refutation raises it, and an observer that never suspected gets no event that shows it. */
+export function holdsMetadata(held: Member, subject: HostView, isRecent: MetadataTest): boolean {
+  const { metadata } = subject.cluster.self
+  return held.metadata === metadata || isDeepStrictEqual(held.metadata, metadata) || isRecent(subject, held)
 }
 
 /** Whether both run as members under one name. */
@@ -148,11 +161,11 @@ function isOlder({ cluster: { self: one } }: HostView, { cluster: { self: other 
   return one.startedAtMs === other.startedAtMs ? one.instance < other.instance : one.startedAtMs < other.startedAtMs
 }
 
-function describe(observer: HostView, hosts: readonly HostView[]): string | undefined {
+function describe(observer: HostView, hosts: readonly HostView[], isRecent: MetadataTest): string | undefined {
   /** By kind of difference; at most one entry each. */
   const found = new Map<Difference, string[]>()
   for (const subject of hosts) {
-    const kind = difference(observer, subject, hosts)
+    const kind = difference(observer, subject, hosts, isRecent)
     if (kind === undefined) continue
     const name = isMember(subject) ? subject.name : `${subject.name} (${subject.running ? 'observes' : subject.condition})`
     found.set(kind, [...(found.get(kind) ?? []), name])

@@ -1,8 +1,11 @@
 /**
  * The fault-free phase of a run of programs. They start and stop members and change metadata whenever they like, and may form several
- * clusters, so the check is that the members of each cluster come to list exactly one another.
+ * clusters, so the check is that the members of each cluster come to list exactly one another. In the end they must also
+ * hold recent metadata.
  */
-import type { Cluster } from '../../../src/cluster/cluster.ts'
+import type { Member } from '../../../src/client/member.ts'
+import { holdsMetadata, type MetadataTest } from '../../simulation/agreement.ts'
+import type { HostMember } from '../../simulation/host-member.ts'
 import type { Simulation } from '../../simulation/simulation.ts'
 import { PATIENCE_MS } from '../calls.ts'
 
@@ -13,24 +16,21 @@ const NEVER_MET =
   'the members never found each other. Give them the same key and seeds such as m0,m1,m2, and do not bind 127.0.0.1'
 const SHOWN_LINES = 10
 
-interface RunningMember<M> {
-  readonly host: string
-  readonly cluster: Cluster<M>
-  readonly clusterName: string
-  readonly observes: boolean
-  /** It may reject others on purpose. */
-  readonly isSelective: boolean
-}
-
 export class ProgramConvergence<S, M> {
   readonly #sim: Simulation<S, M>
   readonly #boundMs: () => number
   #haveMet = false
+  #isRecent: MetadataTest | undefined
 
   constructor(sim: Simulation<S, M>, boundMs: () => number) {
     this.#sim = sim
     this.#boundMs = boundMs
     sim.on('join', () => void (this.#haveMet = true))
+  }
+
+  /** From now on, members agree only if they hold the present metadata of each other, or what passes this test. */
+  compareMetadata(isRecent: MetadataTest): void {
+    this.#isRecent = isRecent
   }
 
   /** Runs until the members agree, and says whether they did. The bound starts over if one of them starts or stops meanwhile. */
@@ -60,19 +60,27 @@ export class ProgramConvergence<S, M> {
 
   *#differences(): Generator<string> {
     const members = this.#members()
-    for (const { host, cluster, clusterName, isSelective } of members) {
-      const peers = members.filter((peer) => peer.clusterName === clusterName && !peer.observes)
+    for (const member of members) {
+      const { name: host, cluster, tag } = member
+      const peers = members.filter((peer) => peer.tag === tag && !peer.observes)
       for (const peer of peers) {
-        if (peer.host === host || isSelective || peer.isSelective) continue
+        if (peer === member || isSelective(member) || isSelective(peer)) continue
         const { name, instance } = peer.cluster.self
         const listed = cluster.member(name)
-        if (listed?.instance !== instance) yield `${host} lacks ${peer.host}`
-        else if (listed.state !== 'alive') yield `${host} suspects ${peer.host}`
+        if (listed?.instance !== instance) yield `${host} lacks ${peer.name}`
+        else if (listed.state !== 'alive') yield `${host} suspects ${peer.name}`
+        else if (this.#isStale(listed, member, peer)) yield `${host} holds older metadata of ${peer.name}`
       }
       for (const { name, instance } of cluster.members()) {
         if (!peers.some((peer) => peer.cluster.self.instance === instance)) yield `${host} still lists ${name}`
       }
     }
+  }
+
+  /** Each process has its own `readMetadata`, with its own classes and perhaps of another version, so the results may differ. */
+  #isStale(listed: Member<M>, observer: HostMember<M>, subject: HostMember<M>): boolean {
+    if ((observer.options.readMetadata ?? subject.options.readMetadata) !== undefined) return false
+    return this.#isRecent !== undefined && !holdsMetadata(listed, subject, this.#isRecent)
   }
 
   #roster(): string {
@@ -81,12 +89,15 @@ export class ProgramConvergence<S, M> {
       .join()
   }
 
-  #members(): RunningMember<M>[] {
+  #members(): HostMember<M>[] {
     return this.#sim.running.flatMap((host) => {
       const member = this.#sim.memberOf(host)
-      if (member?.running !== true || member.cluster.state === 'idle') return []
-      const { cluster, tag: clusterName, observes, options } = member
-      return [{ host, cluster, clusterName, observes, isSelective: options.admit !== undefined }]
+      return member?.running === true && member.cluster.state !== 'idle' ? [member] : []
     })
   }
+}
+
+/** It may reject others on purpose. */
+function isSelective<M>({ options }: HostMember<M>): boolean {
+  return options.admit !== undefined
 }

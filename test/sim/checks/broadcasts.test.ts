@@ -21,6 +21,16 @@ describe('The checker of what is said to all', () => {
     expect(history.found).toEqual(['c never received what a broadcast at 1000.000 ms'])
   })
 
+  it.each([
+    [9999, []],
+    [10_000, ['b, c never received what a broadcast at 1000.000 ms']],
+  ])('judges a broadcast from after the faults only if it has had time to spread: %i ms', (ageMs, found) => {
+    const { history } = said()
+    history.wait(ageMs)
+    history.end(999)
+    expect(history.found).toEqual(found)
+  })
+
   it.each([1, 1000])('finds one loss before 5,000 deliveries that are %i ms apart', (apartMs) => {
     const { history, a, b, c } = said()
     for (let number = 2; number <= 5001; number++) {

@@ -88,13 +88,34 @@ describe('A scenario with calls at a fixed rate', () => {
     expect(Math.max(...calls.map(openAt))).toBe(2)
   })
 
-  it('passes although its calls keep the views of metadata apart', async () => {
+  it('converges while its calls change metadata', async () => {
     let lastCallMs
-    const { outcome, boundMs } = await play(
+    const { outcome, convergedAfterMs } = await play(
       { ...scenarioWith({ perSecond: 20 }), members: 2, settings: { profile: 'local' }, network: { latencyMs: 55 } },
       {
         service: ({ cluster }) => cluster,
         call: (cluster) => void cluster.setMetadata((lastCallMs = performance.now())),
+      },
+    )
+    expect(outcome).toEqual({ ok: true })
+    expect(convergedAfterMs).toBeLessThan(1000)
+    expect(lastCallMs).toBeGreaterThan(3170 + 14_000)
+  })
+
+  it('passes although its calls keep the views apart', async () => {
+    let lastCallMs
+    const readerOf = (name) => (raw) => (name === 'm1' && raw === 'busy' ? expect.unreachable() : raw)
+    const { outcome, boundMs } = await play(
+      { ...scenarioWith({ perSecond: 5, hosts: ['m0'] }), members: 2, settings: { profile: 'local' } },
+      {
+        options: (name) => ({ readMetadata: readerOf(name) }),
+        service: ({ cluster }) => ({ cluster: cluster.on('warning', () => {}), idle: undefined }),
+        call(service) {
+          lastCallMs = performance.now()
+          clearTimeout(service.idle)
+          service.idle = setTimeout(() => service.cluster.setMetadata('idle'), 1000)
+          void service.cluster.setMetadata('busy')
+        },
       },
     )
     expect(outcome).toEqual({ ok: true })
