@@ -1,5 +1,5 @@
 /** Puts all answers in their places, once for a program. */
-import { answerNode } from '../service/node.ts'
+import { answerNode, provideImporter } from '../service/node.ts'
 import { warningGuards } from '../service/guard/guards.ts'
 import { checkBeforeRuns } from '../service/guard/watch.ts'
 import { patchAddons } from './addons/index.ts'
@@ -24,6 +24,7 @@ import { patchTls } from './tls/index.ts'
 import { answerNames } from './dns/index.ts'
 import { translateCoverageAtExit } from './modules/coverage.ts'
 import { isolateStackFormatter, patchStacks } from './modules/stacks.ts'
+import { importTestModule } from './modules/test-loader.ts'
 import { privateParts } from './private-parts.ts'
 import { patchProcess } from './process/index.ts'
 import { answerExit } from './process/program.ts'
@@ -101,6 +102,7 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchEnvironment()
   patchStacks()
   translateCoverageAtExit()
+  provideImporter(importTestModule)
   patchSettings()
   patchDiagnostics()
   patchWebAssembly()

@@ -64,8 +64,9 @@ function authorOf(method: object): string | undefined {
   // A proxy has no source text.
   if (types.isProxy(method)) return 'A program or the test'
   const text = Function.prototype.toString.call(method)
-  const file = [...scripts.values()].find(({ body }) => body.includes(text))?.source.filename
-  if (file === undefined) return undefined
+  const script = [...scripts.values()].find(({ body, source }) => !source.isOfTest && body.includes(text))
+  if (script === undefined) return undefined
+  const file = script.source.filename
   const name = packageOf(file)
   return name === undefined ? file : `The package ${name}`
 }

@@ -6,7 +6,7 @@ import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, type DynamicImport } from './compile.ts'
 import { resolveRequire } from './resolve.ts'
 import { SearchPaths, usualFolders } from './search-paths.ts'
-import { codeOfFile } from './sources.ts'
+import type { Code } from './sources.ts'
 import { isTypeScript } from './typescript-paths.ts'
 
 /** ts-node sets it on `process`. */
@@ -16,11 +16,11 @@ const TS_NODE = Symbol.for('ts-node.register.instance')
 export interface CommonJsHost {
   readonly global: object
   builtin(name: string): object
+  codeOf(path: string): Code
   importerFor(parentUrl: string): DynamicImport
   requireModule(url: string): unknown
   /** Starts an ES module as the main one. */
   importMain(url: string): void
-  refuseHooks(): never
 }
 
 /** The process's `node:module`. */
@@ -45,8 +45,6 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     static Module = Module
     static _cache: Record<string, Module> = Object.create(null)
     static _extensions: Record<string, typeof loadFile> = { '.js': loadFile, '.json': loadFile, '.node': loadFile }
-    static register = (): never => host.refuseHooks()
-    static registerHooks = 'registerHooks' in NodeModule ? Module.register : undefined
 
     static globalPaths: string[] = []
     static _nodeModulePaths = usualFolders
@@ -159,7 +157,7 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
   }
 
   function loadFile(module: Module, filename: string): void {
-    const code = codeOfFile(filename)
+    const code = host.codeOf(filename)
     if (code.format === 'commonjs') module._compile(code.source, filename, code)
     else if (code.format === 'json') module.exports = parseJson(code.source, filename)
     else if (code.format === 'shared') module.exports = code.exports

@@ -1,5 +1,6 @@
 /** The code in front of a module that gives it the globals of its process. */
 import { COPIED_GLOBALS, onGlobalReplaced } from './overlays.ts'
+import type { Source } from './scripts.ts'
 
 /** `$$Function` is the `Function` constructor with the module's `import()` in scope. */
 const COMMON = [
@@ -21,8 +22,9 @@ export function followGlobals(global: object, copy: () => void): void {
 }
 
 /** One line, which leaves a block open. There, each of `imports` is read from its function in `$$getters` at every use. */
-export function preludeOf(source: string, imports: readonly string[] = []): string {
-  const copied = COPIED_GLOBALS.filter((name) => source.includes(name) || HIDDEN_NAME.test(source))
+export function preludeOf({ text: source, isOfTest }: Source, imports: readonly string[] = []): string {
+  // The test's modules serve all hosts, so they must look these up at each use.
+  const copied = isOfTest ? [] : COPIED_GLOBALS.filter((name) => source.includes(name) || HIDDEN_NAME.test(source))
   const copying = `var ${copied.join()}; $$follow(global, () => { ({ ${copied.join()} } = globalThis) });`
   const start = copied.length === 0 ? COMMON : `${COMMON} ${copying}`
   const assigned = copied.filter((name) => !imports.includes(name) && assigns(source, name))

@@ -62,6 +62,13 @@ export function codeOfFile(path: string): Code {
   })
 }
 
+/** For a module of the test. No process has a copy of its own, so nothing needs a stand-in. */
+export function codeOfTestFile(path: string): Code {
+  if (extname(path) === '.node' || rollcallModule(path) !== undefined) return codeOfFile(path)
+  reportToWatchMode(path)
+  return runHandler(() => compileFile(path, true))
+}
+
 function codeOfWritten(path: string): Code {
   const key = [path, packageScope(path)?.type, readText(path)].map(String).join('\0')
   const known = written.codes.get(key)
@@ -95,41 +102,53 @@ function versionOf(path: string): string {
   return `${mtimeMs} ${size}`
 }
 
-function read(path: string): Code {
-  const extension = extname(path)
-  if (extension === '.json') return { format: 'json', source: readText(path) }
-  if (extension === '.node') return { format: 'shared', exports: requireShared(path) }
+/** Such as `sim/node/index`, if the file is part of a copy of rollcall. */
+function rollcallModule(path: string): string | undefined {
   const scope = packageScope(path)
-  if (scope?.name === 'rollcall') {
-    const name = /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
-    // The server of a backend is a program, with its own state in each process.
-    if (name !== undefined && !name.startsWith('sim/backends/'))
-      return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
-  }
-  if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js')
-    return { format: 'shared', exports: ThreadStream }
-  let type = scope?.type
-  if (/^\.m[jt]s$/.test(extension)) type = 'module'
-  if (/^\.c[jt]s$/.test(extension)) type = 'commonjs'
-  return type === 'module' || type === 'commonjs' ? compileAs(type, path) : detectFormat(path)
+  if (scope?.name !== 'rollcall') return undefined
+  return /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
 }
 
-function compileAs(format: Format, path: string): Code {
+function read(path: string): Code {
+  if (extname(path) === '.json') return compileFile(path, false)
+  if (extname(path) === '.node') return { format: 'shared', exports: requireShared(path) }
+  const name = rollcallModule(path)
+  // The server of a backend is a program, with its own state in each process.
+  if (name !== undefined && !name.startsWith('sim/backends/'))
+    return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
+  const scope = packageScope(path)
+  if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js')
+    return { format: 'shared', exports: ThreadStream }
+  return compileFile(path, false)
+}
+
+function compileFile(path: string, isOfTest: boolean): Code {
+  const extension = extname(path)
+  if (extension === '.json') return { format: 'json', source: readText(path) }
+  let type = packageScope(path)?.type
+  // Test runners allow `import.meta` and top-level await in a CommonJS project too.
+  if (isOfTest && isTypeScript(path) && type === 'commonjs') type = undefined
+  if (/^\.m[jt]s$/.test(extension)) type = 'module'
+  if (/^\.c[jt]s$/.test(extension)) type = 'commonjs'
+  return type === 'module' || type === 'commonjs' ? compileAs(type, path, isOfTest) : detectFormat(path, isOfTest)
+}
+
+function compileAs(format: Format, path: string, isOfTest: boolean): Code {
   const source: Compiled = isTypeScript(path)
     ? compileTypeScript(path, format)
     : { text: readText(path), origin: isWritten(path) ? 'memory' : 'file' }
   return format === 'module'
-    ? compileModule({ ...source, filename: pathToFileURL(path).href })
-    : compileCommonJs({ ...source, filename: path })
+    ? compileModule({ ...source, isOfTest, filename: pathToFileURL(path).href })
+    : compileCommonJs({ ...source, isOfTest, filename: path })
 }
 
 /** As in Node and tsx, a file of no declared type is CommonJS unless it compiles only as an ES module. */
-function detectFormat(path: string): Code {
+function detectFormat(path: string, isOfTest: boolean): Code {
   try {
-    return compileAs('commonjs', path)
+    return compileAs('commonjs', path, isOfTest)
   } catch (commonJsError) {
     try {
-      return compileAs('module', path)
+      return compileAs('module', path, isOfTest)
     } catch (moduleError) {
       throw MODULE_SYNTAX.test(String(commonJsError)) ? moduleError : commonJsError
     }

@@ -88,7 +88,7 @@ export class ModuleVariants {
     const aliases = names.flatMap((name, index) => (states[index] === 'final' ? [] : `${index}: ${aliasOf(name)}`))
     const head = [
       `(function (globalThis, $$load, $$follow, $$linkage) {`,
-      preludeOf(source.text, lookedUp),
+      preludeOf(source, lookedUp),
       `{ const { ${constants.join()} } = $$linkage.values, $$meta = $$linkage.meta, $$value = (value) => value;`,
       `let { ${aliases.join()} } = [];`,
       ...lookedUp.map((name) => `$$getters.${name} = () => ${aliasOf(name)}();`),
