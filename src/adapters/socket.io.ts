@@ -1,12 +1,12 @@
 /** `rollcall/socket.io`: a Socket.IO adapter that needs no broker. It uses only rollcall's public API. */
-import { type Cluster, type Member, RollcallError } from '../index.ts'
+import { type CallOrStub, type Cluster, type Member, RollcallError } from '../index.ts'
 import { extend } from './adapter.ts'
 import { Bus } from './bus.ts'
 import type { ClusterAdapterWithHeartbeat, Namespace } from './contract.ts'
-import { emitterOn, type SocketIoEmitter } from './emitter.ts'
+import { type ClusterSocketIoEmitter, emitterOn, type SocketIoEmitter } from './emitter.ts'
 import { Router, type RouterOptions } from './router.ts'
 
-export type { SocketIoEmitter }
+export type { ClusterSocketIoEmitter, SocketIoEmitter }
 
 /** Options of {@link createAdapter}. */
 export interface AdapterOptions {
@@ -84,7 +84,16 @@ export function createAdapter<
  * await cluster.leave()
  * ```
  */
-export function createEmitter<M, D>(cluster: Cluster<M, D>, options: EmitterOptions = {}): SocketIoEmitter {
+export function createEmitter<M, D, Use extends string = 'call'>(
+  cluster: Cluster<M, D>,
+  options?: EmitterOptions,
+): CallOrStub<Use, ClusterSocketIoEmitter, SocketIoEmitter>
+/** The same signature again: only for an overloaded function does the compiler accept a stub that returns a `SocketIoEmitter`. */
+export function createEmitter<M, D, Use extends string = 'call'>(
+  cluster: Cluster<M, D>,
+  options?: EmitterOptions,
+): CallOrStub<Use, ClusterSocketIoEmitter, SocketIoEmitter>
+export function createEmitter<M, D>(cluster: Cluster<M, D>, options: EmitterOptions = {}): ClusterSocketIoEmitter {
   check(typeof cluster?.topic === 'function', 'the first argument must be a Cluster', 'createEmitter')
   check(typeof options === 'object' && options !== null, 'the options must be an object', 'createEmitter')
   const { topic = DEFAULT_TOPIC, ...unknown } = options

@@ -177,6 +177,22 @@ describe('The Socket.IO adapter', () => {
     expect(() => a.create({ name: '/old', server: {} })).toThrow('use 4.7 or later')
   })
 
+  it.each([
+    ['socketsJoin', [], "pass a room's name"],
+    ['socketsLeave', [['room', {}]], "pass a room's name"],
+    ['disconnectSockets', ['user:7'], 'select clients with in()'],
+    ['serverSideEmit', ['connection'], 'reserves'],
+    ['serverSideEmit', ['job', () => {}], 'no callback'],
+  ])("refuses an emitter's %s with %j", async (method, args, message) => {
+    await start([])
+    const job = sim.cluster('job')
+    await expect(createEmitter(job)[method](...args)).rejects.toMatchObject({
+      code: 'ROLLCALL_MESSAGE',
+      message: expect.stringContaining(message),
+    })
+    expect(job.stats().topics.published).toBe(0)
+  })
+
   it('takes events from an emitter, which is no server and may leave at once', async () => {
     await start()
     const team = a.of('/team')
