@@ -24,6 +24,7 @@ export function extend<M, D>(
   return class RollcallAdapter extends Base {
     /** How many counts the latest acknowledged broadcast reports. Socket.IO asks `serverCount()` right after it. */
     #countsToReport: number | undefined
+    #isClosed = false
 
     constructor(nsp: Namespace, options: object) {
       super(nsp, options)
@@ -35,12 +36,32 @@ export function extend<M, D>(
     override init(): void {}
 
     override close(): Promise<void> {
+      this.#isClosed = true
       return router.remove(this)
+    }
+
+    /** A client that was still in a middleware connects to its namespace even if Socket.IO has dropped that since. */
+    override addAll(id: string, rooms: ReadonlySet<string>): void {
+      if (this.nsp.sockets.has(id)) router.restore(this)
+      super.addAll(id, rooms)
+    }
+
+    override delAll(id: string): void {
+      super.delAll(id)
+      if (this.#isClosed && this.sids.size === 0) void router.remove(this)
+    }
+
+    /** Every operation finds its sockets here, so it reaches those of all namespaces with this name. */
+    protected override apply(options: BroadcastOptions, callback: (socket: unknown) => void): void {
+      const siblings = router.siblingsOf(this)
+      super.apply(options, callback)
+      for (const sibling of siblings) super.apply.call(sibling, options, callback)
     }
 
     /** The base class addresses its responses to the `uid`. */
     receive(message: ClusterMessage, member: string): void {
       try {
+        this.#reserveAckId()
         this.onMessage({ ...message, uid: member })
       } finally {
         this.nodesMap.clear()
@@ -56,8 +77,14 @@ export function extend<M, D>(
       this.#countsToReport = undefined
       if (counts !== undefined) return counts
       // A request for an empty room ends once all servers have answered. At its timeout, the silent ones count.
-      if (router.awaitsAnswers(this.nsp.name))
-        await this.fetchSockets({ rooms: new Set([this.uid]), flags: {} }).catch(() => {})
+      if (router.awaitsAnswers(this.nsp.name)) {
+        const data = { opts: encodeOptions({ rooms: new Set([this.uid]), flags: {} }) }
+        await new Promise<number>((onEnd) => {
+          const request = { timeoutMs: REQUEST_TIMEOUT_MS, onResponse: () => true, onEnd }
+          // Not among the events, where a server that missed it would report a gap.
+          router.request(this, MessageType.FETCH_SOCKETS, data, request, 'heartbeats')
+        })
+      }
       return 1 + router.peerCount(this.nsp.name)
     }
 
@@ -74,6 +101,7 @@ export function extend<M, D>(
     ): void {
       if (!options.flags?.local) this.#collectAcks(packet, options, onCount, onAck)
       try {
+        this.#reserveAckId()
         super.broadcastWithAck(packet, local(options), onCount, onAck)
       } catch (cause) {
         onEmitFailure(cause)
@@ -135,6 +163,13 @@ export function extend<M, D>(
     #forward(type: number, options: BroadcastOptions, data: object): BroadcastOptions {
       if (!options.flags?.local) router.publish(this, type, { ...data, opts: encodeOptions(options) })
       return local(options)
+    }
+
+    /** A broadcast takes the next ID of this namespace, which a sibling's sockets must not use for another packet. */
+    #reserveAckId(): void {
+      const siblings = router.siblingsOf(this)
+      for (const { nsp } of siblings) this.nsp._ids = Math.max(this.nsp._ids, nsp._ids)
+      for (const { nsp } of siblings) nsp._ids = this.nsp._ids + 1
     }
 
     /** Reports all other servers as one, and only at the end, because a count cannot be revised when a server fails. */

@@ -3,7 +3,7 @@
  * that missing one, as servers do while they start, is not reported as a gap in the events.
  */
 import { createHash } from 'node:crypto'
-import type { Cluster, Member } from '../index.ts'
+import { type Cluster, type Member, RollcallError } from '../index.ts'
 import { QUEUE_LIMIT, SendQueue } from './queue.ts'
 
 /** Half of what a topic carries, which leaves room for the header. */
@@ -35,6 +35,9 @@ export class Bus<M, D> {
   readonly #queue = new SendQueue((hasBacklog) => this.#markBacklog(hasBacklog))
   /** Topics whose last queued message is {@link LOST}. Bound: the members. */
   readonly #lossy = new Set<string>()
+  /** This member's open Socket.IO servers on the topic. Bound: the service's own calls. */
+  readonly #servers = new Set<object>()
+  #hasWarned = false
 
   /** A member's users of one topic share a bus, so that their parts never interleave. Throws for an invalid name. */
   static of<M, D>(cluster: Cluster<M, D>, name: string): Bus<M, D> {
@@ -48,6 +51,19 @@ export class Bus<M, D> {
   private constructor(cluster: Cluster<M, D>, name: string) {
     this.#cluster = cluster
     this.#name = name
+  }
+
+  /** Warns once of a second server: a member does not receive what it publishes, and a request takes one response from it. */
+  addServer(server: object): void {
+    if (this.#servers.add(server).size === 1 || this.#hasWarned) return
+    this.#hasWarned = true
+    const problem = `two servers on one Cluster use the topic ${JSON.stringify(this.#name)}, so they miss each other's events, and requests miss the clients of one`
+    const remedy = 'give each its own topic, or its own Cluster if they must share events'
+    process.emitWarning(new RollcallError('ROLLCALL_OPTIONS', `Socket.IO adapter: ${problem}; ${remedy}`))
+  }
+
+  removeServer(server: object): void {
+    this.#servers.delete(server)
   }
 
   /** Returns a function that unsubscribes. */
@@ -72,15 +88,20 @@ export class Bus<M, D> {
       this.#lossy.delete(topic.name)
       return this.#queue.push(parts)
     }
-    if (!this.#lossy.has(topic.name)) {
-      this.#lossy.add(topic.name)
-      const publish = (): Promise<void> => {
-        this.#lossy.delete(topic.name)
-        return topic.publish(LOST)
-      }
-      this.#queue.push([{ bytes: 0, publish }]).catch(ignore)
-    }
+    this.markLoss(to)
     throw new RangeError(`the queue of ${QUEUE_LIMIT} bytes is full; emit more slowly, or find the slow server`)
+  }
+
+  /** Gives the receivers a gap, after the messages that are queued. */
+  markLoss(to: Destination): void {
+    const topic = this.#cluster.topic(this.#topicName(to))
+    if (this.#lossy.has(topic.name)) return
+    this.#lossy.add(topic.name)
+    const publish = (): Promise<void> => {
+      this.#lossy.delete(topic.name)
+      return topic.publish(LOST)
+    }
+    this.#queue.push([{ bytes: 0, publish }]).catch(ignore)
   }
 
   /** Resolves once `leave()` would flush everything that was passed to {@link publish} so far. */

@@ -29,6 +29,10 @@ export interface ClusterMessage {
 
 export interface Namespace {
   readonly name: string
+  /** The connected sockets, by ID. */
+  readonly sockets: ReadonlyMap<string, unknown>
+  /** The ID of the next packet that wants an acknowledgement. */
+  _ids: number
   readonly server: { readonly _opts?: { readonly connectionStateRecovery?: unknown } }
 }
 
@@ -41,6 +45,8 @@ export interface BroadcastOptions {
 export declare class ClusterAdapterWithHeartbeat {
   readonly nsp: Namespace
   readonly uid: string
+  /** Key: a socket's ID. Every connected socket has an entry. */
+  readonly sids: ReadonlyMap<string, unknown>
   protected readonly cleanupTimer: NodeJS.Timeout | undefined
   protected readonly nodesMap: Map<string, number>
   constructor(nsp: Namespace, options: object)
@@ -48,6 +54,8 @@ export declare class ClusterAdapterWithHeartbeat {
   protected apply(options: BroadcastOptions, callback: (socket: unknown) => void): void
   init(): void
   close(): Promise<void> | void
+  addAll(id: string, rooms: ReadonlySet<string>): void
+  delAll(id: string): void
   serverCount(): Promise<number>
   fetchSockets(options: BroadcastOptions): Promise<unknown[]>
   serverSideEmit(packet: unknown[]): Promise<void>

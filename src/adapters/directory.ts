@@ -17,8 +17,11 @@ export interface Sender {
 }
 
 interface Entry extends Sender {
-  /** `presumed` until the server answers. `closed` keeps a legacy server's late events from listing it again. */
-  readonly state: 'presumed' | 'open' | 'closed'
+  /**
+   * `possible` for a member that may run no server, and `presumed` for a server, until it answers. `closed` keeps a
+   * legacy server's late events from listing it again.
+   */
+  readonly state: 'possible' | 'presumed' | 'open' | 'closed'
   checksLeft: number
 }
 
@@ -37,19 +40,30 @@ export class Directory {
     this.#listener = listener
   }
 
-  /** The members that have the namespace, or may have it. */
+  /** The servers that have the namespace, or may have it. */
   servers(nsp: string): string[] {
-    return this.#entries(nsp).flatMap(({ member, state }) => (state === 'closed' ? [] : [member]))
+    return this.#members(nsp, 'open', 'presumed')
   }
 
   presumed(nsp: string): string[] {
-    return this.#entries(nsp).flatMap(({ member, state }) => (state === 'presumed' ? [member] : []))
+    return this.#members(nsp, 'presumed')
+  }
+
+  possible(nsp: string): string[] {
+    return this.#members(nsp, 'possible')
+  }
+
+  /** Notes a member of which it is not known yet whether it runs a server. */
+  consider(nsp: string, member: string): void {
+    if (this.#namespaces.get(nsp)?.has(member) === true) return
+    this.#set(nsp, { member, uid: '', isLegacy: false, state: 'possible', checksLeft: Infinity })
   }
 
   /** Until they answer its announcement, all servers may have a namespace that is new here. */
   presume(nsp: string): void {
     for (const server of this.#entries(MAIN)) {
-      if (!server.isLegacy) this.#set(nsp, { ...server, state: 'presumed', checksLeft: CHECKS_TO_EXPIRY })
+      if (server.state === 'possible') this.consider(nsp, server.member)
+      else if (!server.isLegacy) this.#set(nsp, { ...server, state: 'presumed', checksLeft: CHECKS_TO_EXPIRY })
     }
   }
 
@@ -64,7 +78,8 @@ export class Directory {
     this.#delete(nsp, sender.member)
     if (sender.isLegacy) this.#set(nsp, { ...sender, state: 'closed', checksLeft: CHECKS_TO_EXPIRY })
     // A closed server answers no more announcements.
-    if (nsp === MAIN) this.remove(({ member, state }) => member === sender.member && state === 'presumed')
+    if (nsp !== MAIN) return
+    this.remove(({ member, state }) => member === sender.member && (state === 'presumed' || state === 'possible'))
   }
 
   /** Lets entries expire unless they are confirmed, because a closing message may have been lost. */
@@ -93,6 +108,10 @@ export class Directory {
   stop(): void {
     this.remove((_, nsp) => nsp !== MAIN)
     this.#stopTimer()
+  }
+
+  #members(nsp: string, ...states: Entry['state'][]): string[] {
+    return this.#entries(nsp).flatMap(({ member, state }) => (states.includes(state) ? [member] : []))
   }
 
   #entries(nsp: string): Entry[] {

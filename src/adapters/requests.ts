@@ -22,7 +22,10 @@ export interface Request {
 interface Pending {
   readonly request: Request
   readonly waiting: Set<string>
+  /** Those of `waiting` that may never answer, because they may run no server. They do not count as missing. */
+  readonly optional: Set<string>
   timer: NodeJS.Timeout
+  optionalTimer?: NodeJS.Timeout
 }
 
 export class Requests {
@@ -38,8 +41,8 @@ export class Requests {
     return this.#pending.size === 0
   }
 
-  /** Returns the request's ID. */
-  add(request: Request, servers: readonly string[]): string {
+  /** Returns the request's ID. It waits for the `optional` members for at most half of its timeout. */
+  add(request: Request, servers: readonly string[], optional: readonly string[] = []): string {
     const id = randomBytes(8).toString('hex')
     const { timeoutMs = 0 } = request
     const dueAt = performance.now() + timeoutMs
@@ -50,27 +53,48 @@ export class Requests {
       if (lateMs >= STALL_MS) pending.timer = setTimeout(end, Math.min(lateMs, timeoutMs))
       else end()
     }, timeoutMs)
-    const pending: Pending = { request, waiting: new Set(servers), timer }
+    const pending: Pending = {
+      request,
+      waiting: new Set([...servers, ...optional]),
+      optional: new Set(optional),
+      timer,
+    }
+    if (optional.length > 0) pending.optionalTimer = setTimeout(() => this.#dropOptional(id, pending), timeoutMs / 2)
     this.#pending.set(id, pending)
     return id
   }
 
   onResponse(type: number, response: Response, member: string): void {
     const pending = this.#pending.get(response.requestId)
-    if (pending?.waiting.has(member) && pending.request.onResponse(type, response, member))
-      this.#stopWaiting(response.requestId, pending, member)
+    if (pending?.waiting.has(member) !== true) return
+    pending.optional.delete(member)
+    if (pending.request.onResponse(type, response, member)) this.#stopWaiting(response.requestId, pending, member)
+  }
+
+  /** The member has answered an announcement, so it also gets the requests that followed that. */
+  onAnswered(member: string): void {
+    for (const { optional } of this.#pending.values()) optional.delete(member)
+  }
+
+  dropOptional(): void {
+    for (const [id, pending] of [...this.#pending]) this.#dropOptional(id, pending)
   }
 
   onRemoved(member: string): void {
     for (const [id, pending] of [...this.#pending]) this.#stopWaiting(id, pending, member)
   }
 
+  #dropOptional(id: string, pending: Pending): void {
+    for (const member of pending.optional) this.#stopWaiting(id, pending, member)
+  }
+
   #stopWaiting(id: string, pending: Pending, member: string): void {
     if (pending.waiting.delete(member) && pending.waiting.size === 0) this.#end(id, pending)
   }
 
-  #end(id: string, { request, waiting, timer }: Pending): void {
+  #end(id: string, { request, waiting, timer, optionalTimer }: Pending): void {
     clearTimeout(timer)
+    clearTimeout(optionalTimer)
     this.#pending.delete(id)
     // The service's callback may throw or make another request, so it runs apart from the bookkeeping.
     queueMicrotask(() => request.onEnd(waiting.size))

@@ -4,13 +4,17 @@ import { type Cluster, type Member, RollcallError } from '../index.ts'
 import { Bus, type Destination, isListed } from './bus.ts'
 import { type ClusterMessage, EMITTER_UID, MessageType, type Namespace } from './contract.ts'
 import { Directory, type Sender } from './directory.ts'
+import { Discovery } from './discovery.ts'
 import { type Request, Requests, type Response } from './requests.ts'
+import { StartLosses } from './start-losses.ts'
 import { decode, encode, tooDeep } from './values.ts'
 
 /** The adapter of 0.3 sends no version. */
 const VERSION = 2
 /** Asks a server to repeat the announcements that the sender has not answered. It belongs to no namespace. */
 const REPEAT = 0
+/** A request with a shorter timeout has no time to spare for a member that may run no server. */
+const SHORTEST_DISCOVERY_MS = 10
 const RESPONSE_TYPES: readonly number[] = [
   MessageType.FETCH_SOCKETS_RESPONSE,
   MessageType.SERVER_SIDE_EMIT_RESPONSE,
@@ -26,6 +30,7 @@ export interface RouterOptions {
 
 export interface Endpoint {
   readonly nsp: Namespace
+  readonly sids: ReadonlyMap<string, unknown>
   receive(message: ClusterMessage, member: string): void
 }
 
@@ -36,9 +41,13 @@ interface Envelope extends ClusterMessage {
 type Outgoing = Omit<ClusterMessage, 'uid'>
 
 interface Route {
+  /** The adapter that receives. It is the last of `open`, if there is any. */
   adapter: Endpoint
-  /** The route of a closed adapter lasts until its requests have ended. */
-  isClosed: boolean
+  /**
+   * Socket.IO can drop a namespace that has clients, and create it again, so a name can have several adapters. Without
+   * any, the route lasts until its requests have ended. Bound: the server's clients.
+   */
+  open: readonly Endpoint[]
   readonly requests: Requests
 }
 
@@ -55,29 +64,59 @@ export class Router<M, D> {
       if (this.#routes.has(nsp)) void this.#send({ type: MessageType.HEARTBEAT, nsp }, { member })
     },
   })
+  readonly #discovery: Discovery<M, D>
+  readonly #startLosses: StartLosses<M, D>
+  /** How many routes have an open adapter. */
+  #openRoutes = 0
   #disconnect: (() => void) | undefined
 
   constructor(cluster: Cluster<M, D>, options: RouterOptions) {
     this.#cluster = cluster
     this.#options = options
     this.#bus = Bus.of(cluster, options.topic)
+    this.#discovery = new Discovery(cluster, () => {
+      this.#directory.remove(({ state }) => state === 'possible')
+      for (const { requests } of this.#routes.values()) requests.dropOptional()
+    })
+    this.#startLosses = new StartLosses(cluster, this.#bus, (cause) =>
+      this.report('the start ended before the member had joined, so its events did not reach the other servers', cause),
+    )
+    // A handler for `close` would mute the member's warning of an end that nobody handles.
+    void cluster.closed.then(() => this.#directory.remove(() => true))
   }
 
-  has(nsp: string): boolean {
-    return this.#routes.get(nsp)?.isClosed === false
+  /** False if another Socket.IO server has a namespace of that name here. */
+  accepts({ name, server }: Namespace): boolean {
+    return this.#routes.get(name)?.open.every(({ nsp }) => nsp.server === server) ?? true
+  }
+
+  /** The other open adapters of namespaces with the same name. */
+  siblingsOf(adapter: Endpoint): readonly Endpoint[] {
+    return this.#routes.get(adapter.nsp.name)?.open.filter((other) => other !== adapter) ?? []
   }
 
   add(adapter: Endpoint): void {
-    if (this.#routes.size === 0) this.#directory.remove(() => true)
+    const isNewServer = this.#routes.size === 0
+    if (isNewServer) this.#directory.remove(() => true)
     const route = this.#open(adapter)
-    route.adapter = adapter
-    route.isClosed = false
+    // Socket.IO never closes a namespace that it has dropped while it was empty.
+    this.#setOpen(route, [...route.open.filter(({ sids }) => sids.size > 0), adapter])
+    if (!isNewServer || this.#disconnect === undefined) return
+    this.#discovery.open()
+    this.#consider(this.#cluster.peers())
+  }
+
+  /** Serves an adapter again that has got a client after it was closed or replaced. */
+  restore(adapter: Endpoint): void {
+    if (this.#routes.get(adapter.nsp.name)?.open.includes(adapter) === true || !this.accepts(adapter.nsp)) return
+    const route = this.#open(adapter)
+    this.#setOpen(route, [adapter, ...route.open])
   }
 
   /** Resolves once `leave()` would flush all that this server has emitted. */
   remove(adapter: Endpoint): Promise<void> {
     const route = this.#routes.get(adapter.nsp.name)
-    if (route?.adapter === adapter) route.isClosed = true
+    if (route !== undefined) this.#setOpen(route, this.siblingsOf(adapter))
     this.#closeIfUnused(adapter.nsp.name)
     return this.#bus.flushed()
   }
@@ -88,22 +127,30 @@ export class Router<M, D> {
   }
 
   awaitsAnswers(nsp: string): boolean {
-    return this.#directory.presumed(nsp).length > 0
+    return this.#directory.presumed(nsp).length + this.#possibleServers(nsp).length > 0
   }
 
   publish({ nsp }: Endpoint, type: number, data: object): void {
     void this.#send({ type, nsp: nsp.name, data }, 'events')
   }
 
-  request(adapter: Endpoint, type: number, data: object, request: Request): void {
+  request(adapter: Endpoint, type: number, data: object, request: Request, to: Destination = 'events'): void {
+    const nsp = adapter.nsp.name
     const { requests } = this.#open(adapter)
-    const servers = this.#directory.servers(adapter.nsp.name)
-    const requestId = servers.length > 0 ? requests.add(request, servers) : ''
+    const servers = this.#directory.servers(nsp)
+    const optional = (request.timeoutMs ?? 0) < SHORTEST_DISCOVERY_MS ? [] : this.#possibleServers(nsp)
+    const onEnd = (missing: number): void => {
+      this.#discovery.onRequestEnded()
+      request.onEnd(missing)
+    }
+    if (optional.length > 0) this.#discovery.onRequestWaits()
+    const waits = servers.length + optional.length > 0
+    const requestId = waits ? requests.add({ ...request, onEnd }, servers, optional) : ''
     // Servers that are not known yet get it too, though their responses are ignored.
-    this.publish(adapter, type, { ...data, requestId })
-    if (servers.length > 0) return
-    this.#closeIfUnused(adapter.nsp.name)
-    request.onEnd(0)
+    void this.#send({ type, nsp, data: { ...data, requestId } }, to)
+    if (waits) return
+    this.#closeIfUnused(nsp)
+    onEnd(0)
   }
 
   /** Leaves out what cannot be encoded, so that one client's handshake or acknowledgement does not fail the whole request. */
@@ -118,6 +165,24 @@ export class Router<M, D> {
     this.#options.onError(new RollcallError('ROLLCALL_MESSAGE', `Socket.IO adapter: ${problem}${reason}`, { cause }))
   }
 
+  #possibleServers(nsp: string): string[] {
+    return this.#discovery.isOpen ? this.#directory.possible(nsp) : []
+  }
+
+  #consider(peers: readonly Member[]): void {
+    if (!this.#discovery.isOpen || peers.length === 0) return
+    for (const nsp of this.#routes.keys()) for (const { name } of peers) this.#directory.consider(nsp, name)
+    this.#discovery.extend()
+  }
+
+  #setOpen(route: Route, open: readonly Endpoint[]): void {
+    this.#openRoutes += Math.sign(open.length) - Math.sign(route.open.length)
+    route.open = open
+    route.adapter = open.at(-1) ?? route.adapter
+    if (this.#openRoutes > 0) this.#bus.addServer(this)
+    else this.#bus.removeServer(this)
+  }
+
   #open(adapter: Endpoint): Route {
     const nsp = adapter.nsp.name
     let route = this.#routes.get(nsp)
@@ -125,7 +190,7 @@ export class Router<M, D> {
     // A client can still create a dynamic namespace after the cluster has ended.
     if (this.#cluster.state === 'leaving' || this.#cluster.state === 'closed') this.#directory.remove(() => true)
     else this.#disconnect ??= this.#connect()
-    route = { adapter, isClosed: true, requests: new Requests(() => this.#closeIfUnused(nsp)) }
+    route = { adapter, open: [], requests: new Requests(() => this.#closeIfUnused(nsp)) }
     this.#routes.set(nsp, route)
     this.#directory.presume(nsp)
     this.#announce(nsp, 'heartbeats')
@@ -134,31 +199,42 @@ export class Router<M, D> {
 
   #closeIfUnused(nsp: string): void {
     const route = this.#routes.get(nsp)
-    if (route?.isClosed !== true || !route.requests.isIdle) return
+    if (route?.open.length !== 0 || !route.requests.isIdle) return
     void this.#send({ type: MessageType.ADAPTER_CLOSE, nsp }, 'heartbeats')
     this.#routes.delete(nsp)
     this.#directory.release(nsp)
     if (this.#routes.size > 0) return
     this.#disconnect?.()
     this.#disconnect = undefined
+    this.#discovery.close()
     this.#directory.stop()
   }
 
   async #send(message: Outgoing, to: Destination, onTooDeep?: () => void): Promise<void> {
     const { state } = this.#cluster
-    if (state !== 'running' && !(state === 'starting' && this.#cluster.peers().length > 0)) return
+    if (state === 'leaving' || state === 'closed') return
+    const isAlone = state !== 'running' && this.#cluster.peers().length === 0
+    if (state === 'idle' && to === 'events') this.#startLosses.warnOfNoStart()
+    // No client misses these, and each peer that joins gets the announcements.
+    if (isAlone && (to !== 'events' || message.type === MessageType.FETCH_SOCKETS)) return
+    if (state === 'idle') return this.#startLosses.onDropped()
     const uid = this.#routes.has(message.nsp) ? this.#uid : EMITTER_UID
     try {
       await this.#bus.publish(encode({ ...message, uid, version: VERSION } satisfies Envelope, onTooDeep), to)
+      if (isAlone) this.#startLosses.onPublished()
     } catch (cause) {
+      if (isAlone) this.#startLosses.onDropped()
       this.report('a message was not sent to the other servers', cause)
     }
   }
 
   #connect(): () => void {
-    const onJoin = ({ name }: Member): void => this.#announceAll({ member: name })
+    const onJoin = (member: Member): void => {
+      this.#startLosses.onJoin()
+      this.#consider([member])
+      this.#announceAll({ member: member.name })
+    }
     const onLeave = ({ name }: Member): void => this.#directory.remove(({ member }) => member === name)
-    const onClose = (): void => this.#directory.remove(() => true)
     const unsubscribe = this.#bus.subscribe({
       onMessage: (bytes, from) => this.#receive(bytes, from),
       onGap: (from, destination) => {
@@ -166,11 +242,11 @@ export class Router<M, D> {
         if (destination === 'events') this.#options.onGap({ from })
       },
     })
-    this.#cluster.on('join', onJoin).on('leave', onLeave).on('close', onClose)
+    this.#cluster.on('join', onJoin).on('leave', onLeave)
     this.#directory.remove(({ member }) => this.#cluster.member(member) === undefined)
     return () => {
       unsubscribe()
-      this.#cluster.off('join', onJoin).off('leave', onLeave).off('close', onClose)
+      this.#cluster.off('join', onJoin).off('leave', onLeave)
     }
   }
 
@@ -224,7 +300,9 @@ export class Router<M, D> {
       else if (!isLegacy) void this.#send({ type: MessageType.ADAPTER_CLOSE, nsp }, { member })
     } else if (RESPONSE_TYPES.includes(type)) {
       route?.requests.onResponse(type, message.data as Response, member)
-    } else if (type !== MessageType.HEARTBEAT && type !== MessageType.ADAPTER_CLOSE) {
+    } else if (type === MessageType.HEARTBEAT) {
+      route?.requests.onAnswered(member)
+    } else if (type !== MessageType.ADAPTER_CLOSE) {
       route?.adapter.receive(message, member)
     }
   }

@@ -70,7 +70,7 @@ export function createAdapter<
     // Socket.IO does not tell its version. This property is new in 4.6, the first to fit socket.io-adapter 2.5.
     check(nsp.server._opts !== undefined, 'this Socket.IO is too old for socket.io-adapter 2.5; use 4.7 or later')
     check(!nsp.server._opts?.connectionStateRecovery, 'connectionStateRecovery needs stored events; turn it off')
-    check(!router.has(nsp.name), 'this adapter is in use; create one for each Socket.IO server, with its own topic')
+    check(router.accepts(nsp), 'this adapter is in use; create one for each Socket.IO server, with its own topic')
     return new RollcallAdapter(nsp, {}) as unknown as Adapter
   }
 }

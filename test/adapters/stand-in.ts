@@ -65,7 +65,7 @@ export function serve(cluster) {
       heard,
       emitWithAck,
       emit: (...data) => void adapter.broadcast({ data }, options()),
-      fetchSockets: async () => (await adapter.fetchSockets(options())).toSorted(),
+      fetchSockets: async (flags?) => (await adapter.fetchSockets(options(flags))).toSorted(),
     }
   }
   return { cluster, gaps, errors, create, of, main: of('/', [cluster.self.name]) }

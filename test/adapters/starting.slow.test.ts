@@ -1,0 +1,302 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { DISCOVERY_MS } from '../../src/adapters/discovery.ts'
+import { createEmitter } from '../../src/adapters/socket.io.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
+import { ORDINARY_KEY, ordinaryOptions, podName } from '../ordinary.ts'
+import { serve } from './stand-in.ts'
+
+const failureOf = (call) =>
+  call.then(
+    () => undefined,
+    (error) => error,
+  )
+
+let town, seeds, warnings
+
+beforeEach(() => {
+  town = new Town()
+  seeds = []
+  warnings = []
+  vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(warning))
+})
+afterEach(() => {
+  vi.restoreAllMocks()
+  vi.useRealTimers()
+})
+
+function make(index, options = {}, host = podName(index)) {
+  const name = podName(index)
+  return town.make(name, { ...ordinaryOptions(name), seeds: [...seeds], ...options }, host).on('warning', () => {})
+}
+
+/** Members that have run for a while. The first is the seed of all later ones. */
+async function running(servers, workers = 0, options = {}) {
+  const all = []
+  for (let index = 0; index < servers + workers; index++) {
+    const cluster = make(index, options)
+    if (index < servers) all.push(serve(cluster))
+    await town.settled(cluster.start())
+    seeds[0] ??= cluster.self.address
+  }
+  await town.run(3137)
+  return all
+}
+
+describe.each([false, true])('An event during a start, with thread: %s,', (thread) => {
+  const NEW = podName(9)
+
+  it('before start() gives one process warning, and a gap once the server has joined', async () => {
+    const others = await running(2)
+    const fresh = serve(make(9, { thread }))
+    await town.run(733)
+    expect(warnings).toEqual([])
+    fresh.main.emit('one')
+    fresh.main.emit('two')
+    expect(warnings).toMatchObject([{ code: 'ROLLCALL_STATE', message: expect.stringContaining('cluster.start()') }])
+    await town.settled(fresh.cluster.start())
+    await town.run(3000)
+    expect([fresh.main.heard, fresh.errors]).toEqual([[['one'], ['two']], []])
+    for (const { gaps } of others) expect(gaps).toEqual([NEW])
+  })
+
+  it('before a keys function has returned gives an error and a gap', async () => {
+    const others = await running(2)
+    const fresh = serve(make(9, { thread, keys: () => keys }))
+    let load
+    const keys = new Promise((resolve) => (load = resolve))
+    const started = fresh.cluster.start()
+    fresh.main.emit('early')
+    await town.run(733)
+    expect(fresh.errors).toEqual([expect.stringContaining('not sent')])
+    load([ORDINARY_KEY])
+    await town.settled(started)
+    await town.run(3000)
+    for (const { gaps } of others) expect(gaps).toEqual([NEW])
+  })
+
+  it.each([
+    ['its port', 2317],
+    ['a slow seed', 2317],
+    ['a seed that comes after start() has resolved', 7919],
+  ])('while it waits for %s arrives, or is a gap', async (reason, waitMs) => {
+    const others = await running(2)
+    const predecessor = make(8, {}, NEW)
+    if (reason === 'its port') await town.settled(predecessor.start())
+    let release
+    const slowSeeds = new Promise((resolve) => (release = () => resolve(seeds)))
+    const fresh = serve(make(9, { thread, seeds: () => slowSeeds }))
+    const started = fresh.cluster.start({ waitForPredecessorMs: 8000, joinTimeoutMs: 5000 })
+    fresh.main.emit('early')
+    await town.run(waitMs)
+    await town.settled(predecessor.leave())
+    release()
+    await town.settled(started)
+    await town.run(20_000)
+    fresh.main.emit('late')
+    await town.settled(fresh.cluster.leave())
+    await town.run(2000)
+    for (const { gaps, main } of others) {
+      expect(main.heard.at(-1)).toEqual(['late'])
+      expect(main.heard.length === 2 || gaps.includes(NEW)).toBe(true)
+    }
+    expect([fresh.errors, warnings]).toEqual([[], []])
+  })
+
+  it('at any moment arrives, or is a gap', async () => {
+    const others = await running(2, 1)
+    town.world.network.linkAll({ latencyMs: [20, 61] })
+    for (let atMs = 0; atMs < 500; atMs += 137) {
+      const fresh = serve(make(10 + atMs, { thread }))
+      const started = fresh.cluster.start()
+      await town.run(atMs)
+      fresh.main.emit(atMs)
+      await town.settled(started)
+      await town.run(5000)
+      for (const { gaps, main } of others)
+        expect(main.heard.flat().includes(atMs) || gaps.includes(fresh.cluster.self.name)).toBe(true)
+      await town.settled(fresh.cluster.leave())
+    }
+  })
+
+  it.each([
+    ['its port is taken', 'ROLLCALL_ADDRESS', () => make(9, { thread }, podName(0))],
+    ['its name is taken', 'ROLLCALL_NAME_TAKEN', () => make(1, { thread }, 'other-host')],
+    ['no seed replies', 'ROLLCALL_NO_SEED', () => make(9, { thread, seeds: () => new Promise(() => {}) })],
+  ])('gives an error if %s', async (_title, code, create) => {
+    await running(2)
+    const fresh = serve(create())
+    const failure = failureOf(fresh.cluster.start({ required: true }))
+    fresh.main.emit('lost')
+    expect(await town.settled(failure)).toMatchObject({ code })
+    await town.run(2000)
+    expect(fresh.errors).toEqual([expect.stringContaining('the other servers')])
+  })
+
+  it.each(['leave', 'close'])('gives an error if %s() cuts the join short', async (end) => {
+    const fresh = serve(make(9, { thread, seeds: () => new Promise(() => {}) }))
+    void failureOf(fresh.cluster.start())
+    fresh.main.emit('lost')
+    await town.run(1317)
+    await town.settled(fresh.cluster[end]())
+    await town.run(100)
+    expect(fresh.errors).toEqual([expect.stringContaining('before the member had joined')])
+  })
+
+  it('is no error for the first server, even if that leaves at once', async () => {
+    const first = serve(make(0, { thread }))
+    const started = first.cluster.start()
+    first.main.emit('alone')
+    await town.settled(started.then(() => first.cluster.leave()))
+    await town.run(2000)
+    expect([first.errors, warnings]).toEqual([[], []])
+  })
+
+  it('is no gap if it is only a request', async () => {
+    const others = await running(2)
+    const fresh = serve(make(9, { thread }))
+    const started = fresh.cluster.start()
+    expect(await fresh.main.fetchSockets()).toEqual([NEW])
+    await town.settled(started)
+    await town.run(3000)
+    expect([...others, fresh].flatMap(({ gaps, errors }) => [...gaps, ...errors])).toEqual([])
+  })
+
+  it('from an emitter is refused before start(), and then arrives or is a gap', async () => {
+    const [server] = await running(1)
+    const job = make(9, { thread })
+    const emitter = createEmitter(job)
+    await expect(emitter.emit('idle')).rejects.toMatchObject({ code: 'ROLLCALL_STATE' })
+    await town.settled(Promise.all([job.start(), emitter.emit('early')]))
+    await town.settled(job.leave())
+    await town.run(3000)
+    expect(server.main.heard.length === 1 || server.gaps.includes(NEW)).toBe(true)
+  })
+
+  it('from an emitter rejects if the socket cannot be bound', async () => {
+    await running(1)
+    const job = make(9, { thread }, podName(0))
+    void failureOf(job.start())
+    expect(await town.settled(failureOf(createEmitter(job).emit('lost')))).toMatchObject({ code: 'ROLLCALL_STATE' })
+  })
+})
+
+describe("A new server's first request", () => {
+  /** The result, and the virtual time that it took. */
+  async function timed(request) {
+    const from = town.world.scheduler.nowMs
+    return [await town.settled(request), town.world.scheduler.nowMs - from]
+  }
+  const names = (...indexes) => indexes.map(podName).toSorted()
+
+  it.each([
+    ['lan', false, [0.2, 1]],
+    ['lan', true, [0.2, 1]],
+    ['wan', false, [131, 173]],
+  ])('finds every server beside workers: %s, thread: %s', async (profile, thread, latencyMs) => {
+    town.world.network.linkAll({ latencyMs })
+    const others = await running(4, 2, { profile })
+    others[1].of('/team', ['mate'])
+    const fresh = serve(make(9, { profile, thread }))
+    const team = fresh.of('/team')
+    await town.settled(fresh.cluster.start())
+    const { main } = fresh
+    const requests = [main.fetchSockets(), main.emitWithAck(), main.adapter.serverCount()]
+    const all = names(0, 1, 2, 3, 9)
+    expect(await town.settled(Promise.all([...requests, team.fetchSockets()]))).toEqual([all, all, 5, ['mate']])
+  })
+
+  it('finds them in a namespace or a server that is created after start()', async () => {
+    const [other] = await running(1, 1)
+    other.of('/team', ['mate'])
+    const cluster = make(9)
+    await town.settled(cluster.start())
+    await town.run(5171)
+    expect(await town.settled(serve(cluster).of('/team').fetchSockets())).toEqual(['mate'])
+  })
+
+  it('finds a server that has just joined the first one, and is not used up by a request during the start', async () => {
+    const [first] = await running(1)
+    const fresh = serve(make(9))
+    expect(await fresh.main.fetchSockets()).toEqual(names(9))
+    const found = [first, fresh].map(({ cluster, main }) => cluster.waitFor(2).then(() => main.fetchSockets()))
+    void fresh.cluster.start()
+    expect(await town.settled(Promise.all(found))).toEqual([names(0, 9), names(0, 9)])
+  })
+
+  it('ends as soon as all peers have answered', async () => {
+    await running(3)
+    const fresh = serve(make(9))
+    await town.settled(fresh.cluster.start())
+    const [found, tookMs] = await timed(fresh.main.fetchSockets())
+    expect(found).toEqual(names(0, 1, 2, 9))
+    expect(tookMs).toBeLessThan(DISCOVERY_MS / 4)
+  })
+
+  it('waits briefly for a worker, and no later one waits for that or a new worker', async () => {
+    await running(0, 1)
+    const fresh = serve(make(9))
+    await town.settled(fresh.cluster.start())
+    const [found, tookMs] = await timed(fresh.main.fetchSockets())
+    expect(found).toEqual(names(9))
+    expect(tookMs).toBeLessThanOrEqual(DISCOVERY_MS)
+    await town.settled(Promise.all([make(10).start(), fresh.cluster.waitFor(3)]))
+    expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
+  })
+
+  it.each([0, 1, 9, 10, 317])('does not fail beside a worker, with a timeout of %i ms', async (timeout) => {
+    await running(0, 1)
+    const fresh = serve(make(9))
+    await town.settled(fresh.cluster.start())
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    const acks = vi.fn()
+    void fresh.main.emitWithAck({ timeout }).then(acks)
+    await vi.advanceTimersByTimeAsync(Math.max(0, timeout - 1))
+    expect(acks).toHaveBeenCalledWith(names(9))
+    expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
+  })
+
+  it('does not fail because of a server that opens after it', async () => {
+    await running(0, 1)
+    const late = make(8)
+    await town.settled(late.start())
+    const fresh = serve(make(9))
+    await town.settled(fresh.cluster.start())
+    const found = fresh.main.fetchSockets()
+    await town.run(317)
+    serve(late)
+    expect(await town.settled(found)).toEqual(names(9))
+  })
+
+  it('waits in full for a server that has answered, but is slow to respond', async () => {
+    const [slow] = await running(1, 1)
+    const receive = vi.spyOn(slow.main.adapter, 'receive').mockImplementation(() => {})
+    const fresh = serve(make(9))
+    await town.settled(fresh.cluster.start())
+    const found = fresh.main.fetchSockets()
+    await town.run(2 * DISCOVERY_MS)
+    const [request] = receive.mock.calls
+    receive.mockRestore()
+    slow.main.adapter.receive(...request)
+    expect(await town.settled(found)).toEqual(names(0, 9))
+  })
+})
+
+describe('Two servers on one Cluster', () => {
+  it('warn once if they share a topic', async () => {
+    const [{ cluster, errors }] = await running(1)
+    serve(cluster).of('/team')
+    serve(cluster)
+    expect(warnings).toMatchObject([{ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining('its own topic') }])
+    expect(errors).toEqual([])
+  })
+
+  it('do not warn if the first has closed, even while its request is open', async () => {
+    const [first] = await running(2)
+    createEmitter(first.cluster)
+    const found = first.main.fetchSockets()
+    await first.main.adapter.close()
+    serve(first.cluster)
+    expect(await town.settled(found)).toHaveLength(2)
+    expect(warnings).toEqual([])
+  })
+})
