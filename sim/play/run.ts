@@ -35,6 +35,11 @@ export function hasFailed<S, M>(run: Run<S, M>): run is FailedRun<S, M> {
   return !run.report.outcome.ok
 }
 
+/** Whether it failed before its faults ended. No time to recover can cure that, so no rerun is needed to confirm it. */
+export function hasFailedDuringFaults<S, M>(run: Run<S, M>): boolean {
+  return hasFailed(run) && run.sim.record.quietMs === undefined
+}
+
 /** What the failed condition threw, if anything. */
 export function causeOf<S, M>({ report: { outcome }, conditions }: FailedRun<S, M>): unknown {
   return outcome.checker === undefined ? undefined : conditions.thrown.get(outcome.checker)

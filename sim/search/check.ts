@@ -20,7 +20,7 @@ import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
 import { type PropertyCheck, shrunkError, unrepeatedError, unshrunkError } from './failure.ts'
 import { loadScenario } from './files.ts'
-import { type Examiner, Lookahead, type RemoteResult } from './lookahead.ts'
+import { type Examiner, Lookahead, type RemoteFailure, type RemoteResult } from './lookahead.ts'
 import {
   mistakeMessage,
   misusedCallsMessage,
@@ -114,11 +114,7 @@ async function runHere<S, M>(
     time.showFailure(run.report.outcome.message)
     throw await shrunkError(check, trials.plan, run, realClock.now() - startMs)
   }
-  if (earlier?.kind === 'failed') {
-    earlier.emitOutput()
-    coverage.add(earlier.summary)
-    throw await unrepeatedError(check, earlier, { wasCutShort: run === undefined })
-  }
+  if (earlier?.kind === 'failed') throw await workerFailure(check, earlier, { wasCutShort: run === undefined })
   const number = coverage.runs + 1
   const summary = run && (await record(check, run))
   if (earlier?.kind !== 'threw') return summary
@@ -133,7 +129,11 @@ async function runOnWorker<S, M>(
 ): Promise<RunSummary | undefined> {
   const { time, coverage } = check
   const result = await time.completedRemotely(workers.next())
-  if (result === undefined) return undefined
+  if (result === undefined) {
+    const failure = check.property.signal?.aborted === true ? undefined : await workers.failureDuringFaults()
+    if (failure === undefined) return undefined
+    throw await workerFailure(check, failure, { wasCutShort: true })
+  }
   if (result.kind === 'lost')
     throw new SimulationError(result.code, workerMessage(coverage.runs + 1, trials.peek().turn.seed, result.reason))
   if (result.kind !== 'passed') {
@@ -145,6 +145,16 @@ async function runOnWorker<S, M>(
   result.emitOutput()
   coverage.add(result.summary)
   return result.summary
+}
+
+function workerFailure<S, M>(
+  check: PropertyCheck<S, M>,
+  failure: RemoteFailure,
+  rerun: { readonly wasCutShort: boolean },
+): Promise<PropertyError> {
+  failure.emitOutput()
+  check.coverage.add(failure.summary)
+  return unrepeatedError(check, failure, rerun)
 }
 
 async function replay<S, M>(check: PropertyCheck<S, M>, scenario: Scenario): Promise<void> {

@@ -27,6 +27,8 @@ export type RemoteResult = Verdict & {
   readonly emitOutput: () => void
 }
 
+export type RemoteFailure = Extract<RemoteResult, { readonly kind: 'failed' }>
+
 /** A worker. It runs one trial at a time. */
 export interface Examiner {
   /** Never rejects. */
@@ -57,6 +59,16 @@ export class Lookahead<S, M> implements AsyncDisposable {
   /** The first seed that has failed, among those that the search has yet to reach. */
   get failedSeed(): number | undefined {
     return this.#attempts.find((attempt) => attempt?.verdict === 'failed')?.trial.turn.seed
+  }
+
+  /** The first run that has failed before its faults ended, also beyond the present trial. Waits for one that is failing. */
+  async failureDuringFaults(): Promise<RemoteFailure | undefined> {
+    for (const attempt of this.#attempts) {
+      if (attempt?.verdict !== 'failed' && attempt?.status.isFailing !== true) continue
+      const result = await attempt.result
+      if (result.kind === 'failed' && result.summary.hasFailedDuringFaults) return result
+    }
+    return undefined
   }
 
   /** The run of the present trial. Call it once for each, after the one before has its result. */

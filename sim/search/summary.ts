@@ -3,7 +3,7 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import { type Exercised, exercisedBy } from '../play/exercised.ts'
 import { FAULT_TABLE } from '../play/fault-table.ts'
-import type { Run } from '../play/run.ts'
+import { hasFailedDuringFaults, type Run } from '../play/run.ts'
 import { PROPERTY_FAULTS, type SearchFault } from '../scenario/constraints.ts'
 import type { Property } from './options.ts'
 import { memberSettings } from './settings.ts'
@@ -11,6 +11,7 @@ import { memberSettings } from './settings.ts'
 /** Plain data, since it crosses between threads. */
 export interface RunSummary {
   readonly hasPassed: boolean
+  readonly hasFailedDuringFaults: boolean
   /** Whether a member removed another as failed. */
   readonly hasRemoval: boolean
   readonly exercised: Exercised
@@ -28,6 +29,7 @@ export function summarize<S, M>(run: Run<S, M>, property: Property<S, M>): RunSu
   const { report, calls, sim } = run
   return {
     hasPassed: report.outcome.ok,
+    hasFailedDuringFaults: hasFailedDuringFaults(run),
     hasRemoval: report.stats.membership.leaves.failed > 0,
     exercised: exercisedBy(run),
     faults: countedFaults(property).filter((fault) => FAULT_TABLE[fault].occurred(run)),

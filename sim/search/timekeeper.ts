@@ -142,6 +142,8 @@ export class Timekeeper<S, M> implements Disposable {
 
   #enforce(): void {
     if (this.remainingMs > 0 || !this.#local.isRunning) return
+    // The search would pass without the failure that this run is about to report.
+    if (this.#failure === '' && this.#signal?.aborted !== true && this.#local.status.isFailing) return
     this.#markCut()
     this.#local.abort(TIME_IS_UP)
   }

@@ -20,6 +20,7 @@ const FAILED = {
   html: '',
   failure: { scenario: { seed: 3, members: 2, steps: [] }, outcome: { ok: false, message: 'planted' } },
 }
+const CRASHED = { ...FAILED, summary: { ...summary, hasFailedDuringFaults: true } }
 const RUNNING = { runs: 1, virtualMs: 7, idleMs: 0 }
 const never = () => new Promise(() => {})
 
@@ -68,9 +69,25 @@ describe('timeLimitMs', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  it('warns of a later run that has failed', async () => {
+  it('warns of a later run that has failed after its faults', async () => {
     await search(outOfTime(RUNNING), { third: FAILED })
     expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('Pass seed: 3 to see the failure')])
+  })
+
+  it('fails with a later run that has failed during its faults', async () => {
+    await expect(search(outOfTime(RUNNING), { third: CRASHED })).rejects.toMatchObject({
+      code: 'PROPERTY_FAILED',
+      counterexample: { scenario: { seed: 3 }, failure: { message: 'planted' } },
+    })
+  })
+
+  it('waits for a run that is failing', async () => {
+    const failing = async (onStatus) => {
+      void outOfTime({ ...RUNNING, isFailing: true })(onStatus)
+      for (let turn = 0; turn < 100; turn++) await Promise.resolve()
+      return CRASHED
+    }
+    await expect(search(failing)).rejects.toThrow('failed in run 2: planted')
   })
 
   it('does not let a run pass that is stuck in a final condition', async () => {
