@@ -17,9 +17,6 @@ import { HostProcess } from './host-process.ts'
 import { endsWithError } from './last-output.ts'
 import { notingSeeds } from './options.ts'
 
-/** Enough to close connections, and less than a job waits before it tries again. */
-const GIVING_UP_MS = 100
-
 export class ProgramProcess<M> extends HostProcess<M> {
   declare readonly program: ResolvedProgram
   declare protected readonly service: HostedService<M, unknown>
@@ -49,10 +46,9 @@ export class ProgramProcess<M> extends HostProcess<M> {
     return Object.assign(super.status, { stdout: this.#stdout.text, stderr: this.#stderr.text })
   }
 
-  override get hasEndedAfterError(): boolean {
+  override get lastErrorMs(): number | undefined {
     const last = this.#lastWrite
-    if (last === undefined || this.ended === undefined) return false
-    return this.ended.atMs - last.atMs < GIVING_UP_MS && endsWithError(last.output.text)
+    return last !== undefined && endsWithError(last.output.text) ? last.atMs : undefined
   }
 
   /** A program that does not listen to SIGTERM is treated as if it had `leaveOn`. */

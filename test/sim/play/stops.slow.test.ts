@@ -217,6 +217,17 @@ describe('A rerun under the default grace period', () => {
     expect((await outcomeOf([], { program, finally: { answers } })).checker).toBe('answers')
   })
 
+  it('does not excuse a crash loop that follows the kill', async () => {
+    const program = programOf(
+      `if (host === 'm1') { process.on('SIGTERM', () => {}); require('node:net').createServer().listen(3000) }
+      if (host === 'm2') setTimeout(() => require('node:net').connect(3000, 'm1').on('close', () => process.exit(1)).on('error', () => {}).resume(), 1013)`,
+      () => ({ restarts: true }),
+    )
+    const { message } = await outcomeOf([leave()], { program })
+    expect(message).toMatch(/^the program of m2 is in a crash loop/)
+    expect(message).toMatch(WARNINGS.killed)
+  })
+
   it('warns for every generated scenario', async () => {
     const constraints = {
       membersAtLeast: 3,
@@ -325,6 +336,57 @@ describe('A replica that ends unasked and stays down', () => {
     const program = programOf("if (host === 'm1') process.exit()", (name) => ({ env: { VALUE: valueOf(name) } }))
     await outcomeOf([], { program })
     expect(kindsOf(warnings)).toEqual(expected)
+  })
+
+  describe('beside servers', () => {
+    const LISTENS = "require('node:net').createServer().listen(3000)"
+    const FLUSHES = "console.error(new Error('locked')); setTimeout(process.exit, 203)"
+    const DONE = "console.log('done'); process.exit()"
+    const byName = (name) => ({ env: { ROLE: name } })
+    const byZone = (name) => ({ env: { ZONE: { m0: 'dublin', m1: 'paris', m2: 'rome' }[name] } })
+    const byLetter = (name) => ({ env: { ZONE: `eu-west-1${'abc'[name.slice(1)]}` } })
+    const NUMBERED = ['m0', 'm1', 'm2']
+    const ROLES = ['api', 'migrate', 'worker']
+
+    it.each([
+      ['that has listened, in another zone', NUMBERED, byZone, `${LISTENS}; setTimeout(process.exit, 503)`, true],
+      ['that has listened, with a role', ROLES, byName, `${LISTENS}; setTimeout(process.exit, 503)`, true],
+      ['that never listened, with a number', NUMBERED, byName, DONE, true],
+      ['that never listened, with a letter', ['web-a', 'web-b', 'web-c'], undefined, DONE, true],
+      ['that never listened, in a lettered zone', NUMBERED, byLetter, FLUSHES, true],
+      ['that never listened, and logged an error', ['alpha', 'beta', 'gamma'], byName, FLUSHES, true],
+      ['with its role in a variable', ROLES, byName, DONE, false],
+      ['with its role in its host name', ROLES, undefined, DONE, false],
+      ['with a role, after a retry', ROLES, byName, `console.error(new Error('busy')); ${DONE}`, false],
+    ])('a program %s', async (_, names, settings, source, isLost) => {
+      const program = programOf(`if (host === '${names[1]}') { ${source} } else ${LISTENS}`, settings)
+      expect((await play({ ...scenarioOf(), names }, { program })).outcome).toEqual({ ok: true })
+      expect(warnings).toEqual(isLost ? [expect.stringContaining(`${names[1]} exited with code 0 without`)] : [])
+    })
+
+    it.each(['restart', 'vanish'])('a program whose predecessor listened until a %s', async (fault) => {
+      const program = programOf(`if (start > 1) { ${FLUSHES} } else ${LISTENS}`, byZone)
+      await outcomeOf([...(fault === 'vanish' ? [{ atMs: 1013, do: fault, host: 'm1' }] : []), RESTART], { program })
+      expect(kindsOf(warnings)).toEqual(['lost'])
+    })
+  })
+
+  it('is not a named job without a member, beside workers that never listen', async () => {
+    const entry = save(
+      'cjs',
+      "require('node:fs').writeFileSync('/data/ran', ''); if (process.env.ROLE !== 'migrate') setInterval(() => {}, 60_000)",
+    )
+    const program = (name) => ({ entry, env: { ROLE: name } })
+    const { outcome } = await play({ ...scenarioOf(), names: ['mailer', 'migrate', 'worker'] }, { program })
+    expect([outcome, warnings]).toEqual([{ ok: true }, []])
+  })
+
+  it('is not one that waits for its restart when the run fails', async () => {
+    const program = programOf("if (host === 'm1') setTimeout(() => process.exit(1), 1013)", () => ({ restarts: true }))
+    const { checker, message } = await outcomeOf([], { program, invariants: { early: ({ now }) => now < 1500 } })
+    expect(checker).toBe('early')
+    expect(message).not.toMatch(WARNINGS.lost)
+    expect(warnings).toEqual([expect.stringContaining('and is restarted')])
   })
 
   it('is not one that comes back', async () => {
