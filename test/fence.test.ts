@@ -98,7 +98,7 @@ const BANS: readonly Ban[] = [
       'test/sim/play/call-timeout.slow.test.ts', 'test/sim/play/skipped-calls.slow.test.ts', 'test/sim/play/calls-per-second.slow.test.ts', 'test/sim/search/slow-service.slow.test.ts',
       'test/sim/play/end-of-faults.slow.test.ts', 'test/sim/play/supervisor.slow.test.ts', 'test/sim/play/stops.slow.test.ts', 'test/sim/search/failover.slow.test.ts', 'test/sim/parallel/', 'test/sim/play/open-calls.slow.test.ts', 'test/examples/servers.slow.test.ts',
       'test/properties/deployments.ts', 'test/properties/pools.ts', 'test/sim/search/rollouts.slow.test.ts', 'test/sim/cli/program.release.test.ts', 'test/sim/simulation/concurrent.slow.test.ts',
-      'test/sim/play/checks/busy-services.slow.test.ts',
+      'test/sim/play/checks/busy-services.slow.test.ts', 'test/sim/search/time-limit.slow.test.ts',
     ],
   },
   {
@@ -161,6 +161,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/simulation/programs.ts': ['sim/', 'src/', 'node:fs', 'node:url'],
   // It stands for Node, and passes on what comes from no simulated host.
   'sim/node/': ['sim/', 'src/', 'node:'],
+  'sim/report/html.ts': ['sim/', 'src/', 'node:fs', 'node:path', 'node:zlib'],
   'sim/report/stacks.ts': ['sim/', 'src/', 'node:path', 'node:url'],
   // A test writes the report of its run.
   'sim/report/': ['sim/', 'src/', 'node:fs', 'node:zlib'],

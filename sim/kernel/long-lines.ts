@@ -12,10 +12,10 @@ export function boundedLine(text: string, omitted: number = 0): string {
   return `${head} [${text.length + omitted - head.length - tail.length} characters omitted] ${tail}`
 }
 
-/** Keeps `most` characters from the two ends. */
-export function abridged(text: string, most: number): string {
+/** Keeps `most` characters from the two ends, and `fromEnd` of them from the last. */
+export function abridged(text: string, most: number, fromEnd: number = most / 2): string {
   if (text.length <= most) return text
-  const [head, tail] = endsOf(text, most / 2)
+  const [[head], [, tail]] = [endsOf(text, most - fromEnd), endsOf(text, fromEnd)]
   const splitsNumber = /[\d.]/.test(text.charAt(text.length - tail.length - 1))
   return `${startOf(text, head.length)} … ${splitsNumber ? tail.replace(/^[\d.]{1,20}(?=[^\w.])/, '') : tail}`
 }

@@ -1,9 +1,11 @@
 /** What a report shows of the application: the terms of leases, and marks for gaps, presence, relays, connections, requests and calls. */
+import { abridged } from '../kernel/long-lines.ts'
 
 /** Of terms, and of each kind of mark. The oldest are dropped, because a failure is at the end. */
 const KEPT = 1000
 /** Marks of one kind and host with the same subject share one if they begin this close. */
 const MERGE_MS = 100
+/** Longer words lose their middle, since their end has the cause of a failure. */
 const LONGEST_WORDS = 200
 
 export interface Term {
@@ -64,7 +66,7 @@ export class Application {
     const latest = this.#latest.get(key)
     if (latest?.subject === subject && atMs - latest.mark.atMs < MERGE_MS) {
       latest.mark.count++
-      latest.mark.words = words.slice(0, LONGEST_WORDS)
+      latest.mark.words = abridged(words, LONGEST_WORDS)
     } else {
       this.#latest.set(key, { subject, mark: Object.assign(this.begin(kind, host, atMs, words), { toMs: atMs }) })
     }
@@ -72,7 +74,7 @@ export class Application {
 
   /** Marks a period, which lasts until the caller sets `toMs`. */
   begin(kind: MarkKind, host: number, atMs: number, words: string): Mark {
-    const mark = { kind, host, atMs, toMs: undefined, words: words.slice(0, LONGEST_WORDS), count: 1 }
+    const mark = { kind, host, atMs, toMs: undefined, words: abridged(words, LONGEST_WORDS), count: 1 }
     this.#keep(this.#marks.get(kind) as Mark[], mark)
     return mark
   }

@@ -99,5 +99,6 @@ function bandLine({ fromMs, toMs, label, what }: Band, { endMs, scale }: Picture
     if (words.length <= room - to - 2) return `${' '.repeat(from)}${bar} ${words}`
     if (words.length < from) return `${words.padStart(from - 1)} ${bar}`
   }
-  return `${' '.repeat(from)}${bar} ${what.slice(0, Math.max(0, room - to - 2))}`.trimEnd()
+  const kept = room - to - 3
+  return `${' '.repeat(from)}${bar}${kept > 0 ? ` ${what.slice(0, kept)}…` : ''}`
 }

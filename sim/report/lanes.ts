@@ -182,8 +182,8 @@ class Labels {
 /** The end of a label has the cause of a failure. */
 function withoutMiddle(whole: string, width: number): string {
   let words = whole
-  for (let half = cutTo(whole, width).length >> 1; half > 0 && textWidth(words) > width; half--)
-    words = abridged(whole, 2 * half)
+  for (let third = Math.floor(cutTo(whole, width).length / 3); third > 0 && textWidth(words) > width; third--)
+    words = abridged(whole, 3 * third, 2 * third)
   return words
 }
 

@@ -120,6 +120,7 @@ function messageIn(fields: Fields): string {
   return message === '' ? reason : `${message}: ${reason}`
 }
 
-function errorIn(fields: Fields): Fields {
+/** The fields of a logged error. Empty if there is none. */
+export function errorIn(fields: Fields): Fields {
   return Object(fields['err'] ?? fields['error']) as Fields
 }

@@ -1,4 +1,4 @@
-/** Reduces each logged error to its first line, so that its stack does not crowd the timeline. */
+/** Reduces each logged error to its first line and its causes, so that its stack does not crowd the timeline. */
 import type { LogLine } from './log.ts'
 
 /** It ends in a line and a column that are no time of day, or in what V8 prints in their place. */
@@ -9,19 +9,29 @@ const OMITTED_FRAMES = /^\s+\.\.\. \d+ lines matching cause stack trace/
 const HEADING = /(?:error|exception|warning|trace)\w*(?: \[\w+\])?(?::|$)/i
 /** How Node prints an error that has fields but no frames. */
 const STACKLESS = /\[\w*Error\b.*\] \{$/
+const CAUSE = /^\s+\[cause\]: (.*?)(?:,| \{)?$/
 
 /** What a host has written to one stream at one time. */
 interface Burst {
   readonly atMs: number
+  /** The first line of its latest error. */
+  heading?: LogLine | undefined
   /** The lines since the heading of an error. They are the rest of its message if a frame follows. */
   message?: LogLine[] | undefined
   /** While the fields of an error are printed: their indentation, or 0 before the first. */
   fieldsIndent?: number | undefined
 }
 
-export function withoutErrorDetails(lines: readonly LogLine[]): LogLine[] {
+interface ReducedLine extends LogLine {
+  /** Those of the error that it begins, the outermost first. */
+  readonly causes: readonly string[]
+}
+
+export function withoutErrorDetails(lines: readonly LogLine[]): ReducedLine[] {
   /** By host and stream. */
   const bursts = new Map<string, Burst>()
+  /** By the first line of an error. */
+  const causes = new Map<LogLine, string[]>()
   const details = new Set(
     lines.flatMap((line) => {
       if (line.warningCode !== undefined) return []
@@ -29,10 +39,14 @@ export function withoutErrorDetails(lines: readonly LogLine[]): LogLine[] {
       const last = bursts.get(key)
       const burst = last?.atMs === line.atMs ? last : { atMs: line.atMs }
       bursts.set(key, burst)
-      return advance(burst, line)
+      const found = advance(burst, line)
+      const [, cause] = (found.includes(line) ? CAUSE.exec(line.text) : null) ?? []
+      if (cause !== undefined && burst.heading !== undefined)
+        causes.set(burst.heading, [...(causes.get(burst.heading) ?? []), cause])
+      return found
     }),
   )
-  return lines.filter((line) => !details.has(line))
+  return lines.filter((line) => !details.has(line)).map((line) => ({ ...line, causes: causes.get(line) ?? [] }))
 }
 
 /** For a message that holds a whole stack, as that of a JSON logger may. */
@@ -58,7 +72,7 @@ function advance(burst: Burst, line: LogLine): readonly LogLine[] {
     return [...message, line]
   }
   if (STACKLESS.test(text)) burst.fieldsIndent = 0
-  if (HEADING.test(text)) burst.message = []
+  if (HEADING.test(text)) Object.assign(burst, { heading: line, message: [] })
   else burst.message?.push(line)
   return []
 }

@@ -3,6 +3,7 @@ import type { Activity } from '../../src/protocol/activity.ts'
 import { BoundedMap } from '../../src/protocol/tools/bounded-map.ts'
 import type { Journal } from '../kernel/journal.ts'
 import type { Machine } from '../machine/machine.ts'
+import { errorLabel } from '../report/advice.ts'
 import type { Mark, Term } from '../report/application.ts'
 import type { History } from '../report/history.ts'
 import { durationText, hostsText } from '../report/words.ts'
@@ -63,15 +64,15 @@ export class Activities {
     const given = payload === undefined ? '' : ` with ${brief(plainText(payload))}`
     const event = { kind: 'call' as const, atMs: fromMs, who: '', what: 'call', detail: `${host.name}${given}` }
     this.#journal.add(event)
-    const settle = (kind: 'call' | 'failed-call', result: string): void => {
+    const settle = (kind: 'call' | 'failed-call', result: string, error?: unknown): void => {
       const { nowMs } = this.#history
-      const outcome = `${nowMs - fromMs < 1 ? '' : `after ${durationText(nowMs - fromMs)}, `}${result}`
-      event.detail += `: ${outcome}`
-      application.mark(kind, host.number, nowMs, `call${given}: ${outcome}`)
+      const delay = nowMs - fromMs < 1 ? '' : `after ${durationText(nowMs - fromMs)}, `
+      event.detail += `: ${delay}${result}`
+      application.mark(kind, host.number, nowMs, `call${given}: ${delay}${errorLabel(result, error)}`)
     }
     return {
       answered: (text) => settle('call', text === undefined ? 'succeeds' : `answers ${brief(text)}`),
-      failed: (error) => settle('failed-call', `fails: ${errorText(error)}`),
+      failed: (error) => settle('failed-call', `fails: ${errorText(error)}`, error),
     }
   }
 
@@ -153,9 +154,9 @@ export class Activities {
   #onRequestFailure(host: Machine, { peer, data, error }: Of<'request-failure'>): void {
     const { nowMs, application } = this.#history
     const cause = errorText(error)
-    const detail = `${peer} with ${brief(plainText(data))} fails: ${cause}`
-    application.mark('request', host.number, nowMs, `ask ${detail}`, cause)
-    this.#journal.note('request', host.name, 'ask', detail, cause)
+    const request = `${peer} with ${brief(plainText(data))}`
+    application.mark('request', host.number, nowMs, `ask ${request} fails: ${errorLabel(cause, error)}`, cause)
+    this.#journal.note('request', host.name, 'ask', `${request} fails: ${cause}`, cause)
   }
 
   /** Returns the other members that have the key. */

@@ -69,7 +69,10 @@ describe('The timeline', () => {
       `console.log('charge:', Object.assign(new Error('declined'), { code: 7, card: { id: 'x'.repeat(80) } }))`,
       ['charge: Error: declined'],
     ],
-    [`console.error(new Error('declined\\nby\\nthe bank', { cause: new Error('why') }))`, ['Error: declined']],
+    [
+      `console.error(new Error('declined\\nby\\nthe bank', { cause: new Error('why') }))`,
+      ['Error: declined (Error: why)'],
+    ],
     [`console.error(new AggregateError([new Error('a'), new Error('b')], 'declined'))`, ['AggregateError: declined']],
     [
       `console.error(Object.assign(new Error('declined'), { code: 7 }), 'for order 7')`,
