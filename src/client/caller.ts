@@ -28,10 +28,11 @@ export function withCaller(thrown: unknown, signal?: AbortSignal): unknown {
   if (mark === undefined) return thrown
   const error = mark === 'own' ? (thrown as Error) : copyOf(thrown as RollcallError)
   marks.delete(error)
-  Error.captureStackTrace(error, withCaller)
+  // User code, such as a pool's callback, may have seen it and frozen it.
+  if (Object.isExtensible(error)) Error.captureStackTrace(error, withCaller)
   return error
 }
 
-function copyOf({ code, message }: RollcallError): RollcallError {
-  return new RollcallError(code, message)
+function copyOf({ code, message, cause }: RollcallError): RollcallError {
+  return new RollcallError(code, message, cause === undefined ? undefined : { cause })
 }
