@@ -12,13 +12,15 @@ export class Lifecycle {
   isBound: boolean = false
   /** Within a handler, `state` follows only once that handler has returned. */
   isLeaveCalled: boolean = false
+  /** Nothing can be sent any more, although `state` waits for the last warnings. */
+  isStopped: boolean = false
 
   constructor(observes: boolean) {
     this.observes = observes
   }
 
   get isActive(): boolean {
-    return this.state === 'starting' || this.state === 'running'
+    return (this.state === 'starting' || this.state === 'running') && !this.isStopped
   }
 
   /** Whether start() is waiting for nothing but the socket. */

@@ -1,6 +1,7 @@
 /** A promise that settles by whatever comes first: its outcome, the end of its time, or a signal. */
 import { stallTimer } from '../runtime/stall-timer.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
+import { onAbort } from './signals.ts'
 
 export interface PendingOptions {
   readonly signal?: AbortSignal | undefined
@@ -17,25 +18,23 @@ export class Pending<Value> {
   /** Called once, before the promise settles. */
   onSettled: () => void = () => {}
   readonly #surroundings: Pick<Surroundings, 'handedOver'>
-  readonly #signal: AbortSignal | undefined
+  readonly #offAbort: (() => void) | undefined
   readonly #onRejected: PendingOptions['onRejected']
   readonly #timer: Timer | undefined
-  readonly #aborted = (): void => this.reject(this.#signal?.reason)
   #resolve!: (value: Value) => void
   #reject!: (reason: unknown) => void
 
   /** `late` makes the error for when the time is up. */
   constructor(surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected }: PendingOptions, late?: () => unknown) {
     this.#surroundings = surroundings
-    this.#signal = signal
     this.#onRejected = onRejected
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
     })
     if (timeoutMs !== undefined) this.#timer = stallTimer(surroundings, timeoutMs, () => this.reject(late?.()), { unref })
-    signal?.addEventListener('abort', this.#aborted, { once: true })
-    if (signal?.aborted) this.#aborted()
+    this.#offAbort = signal && onAbort(signal, () => this.reject(signal.reason))
+    if (signal?.aborted) this.reject(signal.reason)
   }
 
   resolve(value: Value): void {
@@ -51,7 +50,7 @@ export class Pending<Value> {
     if (this.isSettled) return
     this.isSettled = true
     this.#timer?.cancel()
-    this.#signal?.removeEventListener('abort', this.#aborted)
+    this.#offAbort?.()
     this.onSettled()
     this.#surroundings.handedOver()
     outcome()

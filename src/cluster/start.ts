@@ -1,5 +1,6 @@
 /** The promise of `start()`. The runtime decides when the wait is over (src/runtime/joining/joining.ts). */
 import { forCaller } from '../client/caller.ts'
+import { onAbort } from '../client/signals.ts'
 import type { DeprecatedStarted } from '../deprecated.ts'
 import { RollcallError } from '../errors.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -55,11 +56,11 @@ export class PendingStart {
   #resolve!: (started: Started) => void
   #reject!: (error: unknown) => void
 
-  constructor(surroundings: Pick<Surroundings, 'handedOver'>, signal: AbortSignal | undefined, onAbort: () => void) {
+  constructor(surroundings: Pick<Surroundings, 'handedOver'>, signal: AbortSignal | undefined, cancel: () => void) {
     this.#signal = signal
-    signal?.addEventListener('abort', onAbort, { once: true })
+    const offAbort = onAbort(signal, cancel)
     this.#cleanUp = () => {
-      signal?.removeEventListener('abort', onAbort)
+      offAbort?.()
       surroundings.handedOver()
     }
     this.promise = new Promise((resolve, reject) => {

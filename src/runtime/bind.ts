@@ -27,22 +27,34 @@ const RESERVED_PORT =
 /** How binding fails on a machine without IPv6, whose hosts file may still list ::1. */
 const NO_IPV6: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT'])
 
+/** The IP addresses of the options `host` and `advertise.host`. */
+export interface OwnHosts {
+  readonly hosts: readonly [string, ...string[]]
+  readonly advertised: readonly [string, ...string[]] | undefined
+}
+
+/** Rejects with `ROLLCALL_ADDRESS` if a host cannot be looked up. */
+export async function lookUpOwnHosts(
+  { host, advertise }: RuntimeOptions,
+  surroundings: Surroundings,
+  signal: AbortSignal,
+): Promise<OwnHosts> {
+  const hosts = await hostAddresses(surroundings, host, 'host', signal)
+  if (advertise.host === undefined) return { hosts, advertised: undefined }
+  return { hosts, advertised: await hostAddresses(surroundings, advertise.host, 'advertise.host', signal) }
+}
+
 /**
- * Binds the socket, and finds the address that others are told. Rejects with `ROLLCALL_ADDRESS` if a host cannot be looked up, the
- * port is taken, or an address is not this machine's or of no use to others.
+ * Binds the socket, and finds the address that others are told. Rejects with `ROLLCALL_ADDRESS` if the port is taken, or
+ * an address is not this machine's or of no use to others.
  */
 export async function bind(
   options: RuntimeOptions,
   surroundings: Surroundings,
-  signal: AbortSignal,
+  { hosts, advertised }: OwnHosts,
   handlers: TransportHandlers,
 ): Promise<{ readonly transport: Transport; readonly address: Address }> {
   const { advertise, unref } = options
-  const hosts = await hostAddresses(surroundings, options.host, 'host', signal)
-  const advertised =
-    advertise.host === undefined
-      ? undefined
-      : await hostAddresses(surroundings, advertise.host, 'advertise.host', signal)
   const open: Open = (host, port) =>
     surroundings.bind({ host, port, unref }, handlers).catch((cause: unknown) => {
       throw bindError({ host, port }, cause)

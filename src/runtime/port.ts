@@ -84,6 +84,8 @@ export type RuntimeEvent =
   | { readonly type: 'forgotten'; readonly existed: boolean }
   | { readonly type: 'seeds-wanted' | 'joined-changed' | 'turn' | 'leaving' }
   | { readonly type: 'warning'; readonly warning: PlainError }
+  /** Nothing is sent any more. It comes only if the layers have last events before `ended`. */
+  | { readonly type: 'stopped' }
   /** Nothing is sent or received any more. `spread`: enough peers know of the leave. */
   | { readonly type: 'ended'; readonly reason: PlainError | undefined; readonly spread: boolean }
   /** The UDP port is free. This is the last event. */

@@ -18,7 +18,7 @@ import { keyReportOf } from '../wire/key-report.ts'
 import { KeyRing } from '../wire/key-ring.ts'
 import { KindTable } from '../wire/kinds.ts'
 import { AdvertisedName } from './advertised-name.ts'
-import { bind, isPortTaken } from './bind.ts'
+import { bind, isPortTaken, lookUpOwnHosts, type OwnHosts } from './bind.ts'
 import { brokenLinksWarning } from './broken-links-warning.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
 import { Joining } from './joining/joining.ts'
@@ -57,6 +57,8 @@ export class Runtime implements Port {
   /** Until when `start()` waits for a predecessor; undefined if it does not. */
   #predecessorDeadline: Instant | undefined
   #bindRetry: Timer | undefined
+  /** The latest attempt to bind. If the member ends meanwhile, it resolves once the port is free again. */
+  #binding: Promise<void> | undefined
 
   constructor(
     options: RuntimeOptions,
@@ -163,9 +165,19 @@ export class Runtime implements Port {
     else if (!this.#hasEnded) action()
   }
 
+  /** The end waits for a bind, but not for a lookup, which can take seconds. */
   async #open(): Promise<void> {
     try {
-      const { transport, address } = await bind(this.#options, this.#surroundings, this.#lifetime.signal, {
+      const hosts = await lookUpOwnHosts(this.#options, this.#surroundings, this.#lifetime.signal)
+      if (!this.#hasEnded) this.#binding = this.#bind(hosts)
+    } catch (error) {
+      this.#onOpenFailed(error)
+    }
+  }
+
+  async #bind(hosts: OwnHosts): Promise<void> {
+    try {
+      const { transport, address } = await bind(this.#options, this.#surroundings, hosts, {
         // None arrives before this iteration of the event loop is over, and by then there is a driver.
         datagram: (from, bytes) => {
           this.#vacated.onDatagram(from)
@@ -173,7 +185,7 @@ export class Runtime implements Port {
         },
         trouble: (trouble) => this.#onTrouble(trouble),
       })
-      if (this.#hasEnded) void transport.close()
+      if (this.#hasEnded) await transport.close()
       else this.#onBound(transport, address)
     } catch (error) {
       this.#onOpenFailed(error)
@@ -359,9 +371,13 @@ export class Runtime implements Port {
     const lastEvents = this.#endpoint?.driver.finish() ?? []
     this.#lifetime.abort('the cluster is closed')
     this.#joining.stop()
+    if (lastEvents.length > 0) this.#emit({ type: 'stopped' })
     this.#emitLast(lastEvents)
     this.#emit({ type: 'ended', reason, spread })
-    const [closing, saving] = [this.#transport?.close() ?? Promise.resolve(), this.#joining.seeds.flush()]
+    const [closing, saving] = [
+      this.#transport?.close() ?? this.#binding ?? Promise.resolve(),
+      this.#joining.seeds.flush(),
+    ]
     void (saving?.then(() => closing) ?? closing).then(() => this.#emit({ type: 'closed' }))
   }
 }

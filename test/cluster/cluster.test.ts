@@ -316,7 +316,7 @@ describe('A start', () => {
     await cluster.close()
   })
 
-  it('that requires a seed sooner than the socket is bound is over in its time, and the socket is closed when it comes', async () => {
+  it('that requires a seed sooner than the socket is bound is over in its time, and binds no socket later', async () => {
     const { cluster, surroundings } = rig({ seeds: ['10.0.0.2'] })
     const bound = deferred<void>()
     surroundings.whenBound = bound.promise
@@ -326,7 +326,7 @@ describe('A start', () => {
     expect(await outcome(starting)).toMatchObject({ rejected: { code: 'ROLLCALL_NO_SEED', message } })
     bound.resolve()
     await settle()
-    expect(surroundings.transports.map(({ closed }) => closed)).toEqual([true])
+    expect(surroundings.transports).toEqual([])
     expect([cluster.state, surroundings.armed]).toEqual(['closed', []])
   })
 

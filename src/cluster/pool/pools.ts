@@ -5,7 +5,6 @@ import type { Surroundings } from '../../surroundings.ts'
 import { namesWarning } from './errors.ts'
 import { poolSettings } from './options.ts'
 import { PeerPool, type PoolContext } from './pool.ts'
-import { SharedSignals } from './shared-signals.ts'
 import type { NamedPoolStats, PoolCounters, PoolStats } from './stats.ts'
 import type { ClusterPool, PoolOptions } from './types.ts'
 
@@ -15,7 +14,7 @@ const UNNAMED = ''
 
 type OpenPool<M> = Pick<PeerPool<M, unknown>, 'size' | 'setAside' | 'onEvent' | 'close'>
 
-type PoolsContext<M> = Omit<PoolContext<M>, 'counters' | 'signals' | 'timeouts' | 'checkTimeouts'>
+type PoolsContext<M> = Omit<PoolContext<M>, 'counters' | 'timeouts' | 'checkTimeouts'>
 
 export class Pools<M> {
   readonly #context: Omit<PoolContext<M>, 'counters'>
@@ -29,7 +28,6 @@ export class Pools<M> {
       ...context,
       timeouts: timeoutsOf(context.surroundings, { unref: false }),
       checkTimeouts: timeoutsOf(context.surroundings, { unref: true }),
-      signals: new SharedSignals(),
     }
   }
 

@@ -1,5 +1,6 @@
 /** The iterators of `Cluster.settled()`. They follow the local member list and send nothing. */
 import type { Member } from '../../client/member.ts'
+import { onAbort } from '../../client/signals.ts'
 import { ItemStream } from '../../client/stream.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import { viewAfter } from './difference.ts'
@@ -20,7 +21,7 @@ export class SettledViews<M> {
 
   open(options: SettledOptions): AsyncIterableIterator<SettledView<M>> {
     const { signal } = options
-    const onAbort = (): void => stream.end(signal?.reason)
+    const offAbort = onAbort(signal, () => stream.end(signal?.reason))
     const stream: ItemStream<SettledView<M>> = new ItemStream<SettledView<M>>({
       beginning: [],
       mostUnread: 1,
@@ -30,12 +31,11 @@ export class SettledViews<M> {
         stream.discardUnread()
         settler.stop()
         this.#readers.delete(settler)
-        signal?.removeEventListener('abort', onAbort)
+        offAbort?.()
       },
     })
     const settler = new Settler(this.#context, options, keepingNewest(stream))
     this.#readers.set(settler, stream)
-    signal?.addEventListener('abort', onAbort, { once: true })
     if (this.#state === 'ended' || signal?.aborted) stream.end(signal?.reason)
     else if (this.#quietSince !== undefined) settler.start(this.#quietSince)
     return stream

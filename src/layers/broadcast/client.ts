@@ -3,6 +3,7 @@ import { atOnce } from '../../checks.ts'
 import type { Client } from '../../client/client.ts'
 import type { Member } from '../../client/member.ts'
 import { Pending } from '../../client/pending.ts'
+import { onAbort } from '../../client/signals.ts'
 import { ItemStream } from '../../client/stream.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import { isGracefulLeave, type PeerEvent } from '../../protocol/outbox.ts'
@@ -89,16 +90,18 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
     const data = encode(value)
     lifecycle.checkCanSend('askAll')
     const peers = view.peers().filter((peer) => to === undefined || atOnce(to(peer), 'to'))
+    // The filter may have ended the cluster.
+    lifecycle.checkCanSend('askAll')
     const silent = new Set(peers.map(({ name }) => name))
     const id = this.#nextId++
-    const onAbort = (): void => answers.end(signal?.reason)
+    const offAbort = onAbort(signal, () => answers.end(signal?.reason))
     const answers = new ItemStream<Answer<M, D>>({
       beginning: [],
       mostUnread: Infinity,
       settled: () => surroundings.handedOver(),
       onEnd: () => {
         cancelTimer?.()
-        signal?.removeEventListener('abort', onAbort)
+        offAbort?.()
         for (const controller of request.direct) controller.abort()
         if (this.#requests.delete(id)) post({ type: 'cancel', id })
       },
@@ -108,8 +111,7 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
     // Direct requests have timeouts of their own.
     const cancelTimer =
       to === undefined ? this.#time(timeoutMs ?? this.#parts.defaultTimeoutMs, remind, () => answers.end()) : undefined
-    signal?.addEventListener('abort', onAbort, { once: true })
-    if (signal?.aborted) onAbort()
+    if (signal?.aborted) answers.end(signal.reason)
     if (silent.size === 0) answers.end()
     if (answers.ended) return answers
     this.#requests.set(id, request)
