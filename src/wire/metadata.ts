@@ -6,7 +6,7 @@ import { isBytes, isPlainArray, isPlainObject } from '../input/realm.ts'
 import type { Claim } from '../protocol/types.ts'
 import { DEPTH_LIMIT, METADATA_LIMIT, METADATA_CONTAINERS_LIMIT } from './limits.ts'
 import { pack, Reader } from './msgpack.ts'
-import { startsWithMark, utf8Length } from './text.ts'
+import { startsWithMark, wellFormed } from './text.ts'
 
 /** What metadata can hold. Bytes arrive as `Uint8Array`; a property whose value is undefined is left out, as in JSON. */
 export type Metadata =
@@ -28,7 +28,7 @@ export type DecodedMetadata = { readonly ok: true; readonly value: Metadata } | 
 /**
  * Encodes a value so that it arrives deeply equal, or refuses it. The exceptions: undefined at the top counts as null; bytes of a
  * subclass such as `Buffer` arrive as `Uint8Array`; objects without a prototype arrive with the usual one; an object that occurs
- * twice arrives as two.
+ * twice arrives as two; -0 arrives as 0, as in JSON; half of a surrogate pair arrives as U+FFFD, as in UTF-8.
  */
 export function encodeMetadata(value: unknown): EncodedMetadata {
   return encodePlain(value ?? null, 'metadata', METADATA_LIMIT, METADATA_CONTAINERS_LIMIT)
@@ -130,8 +130,8 @@ class Copier {
     this.#spend(1)
     if (value === null || typeof value === 'boolean') return value
     if (typeof value === 'number') {
-      if (isNumber(value)) return value
-      throw new Refusal('type', path, `is ${Object.is(value, -0) ? '-0' : value}`)
+      if (Number.isFinite(value)) return value === 0 ? 0 : value
+      throw new Refusal('type', path, `is ${value}`)
     }
     if (typeof value === 'string') return this.#text(value, path, 'is text')
     if (typeof value !== 'object') throw new Refusal('type', path, value === undefined ? 'is undefined' : `is a ${typeof value}`)
@@ -184,9 +184,8 @@ class Copier {
 
   #text(text: string, path: string, subject: string): string {
     this.#spend(text.length) // before it is scanned: it may be of any length
-    if (utf8Length(text) < 0) throw new Refusal('type', path, `${subject} with half of a surrogate pair`)
     if (startsWithMark(text)) throw new Refusal('type', path, `${subject} that begins with a byte order mark`)
-    return text
+    return wellFormed(text)
   }
 
   /** Counts no more bytes than msgpack takes. */

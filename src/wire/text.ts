@@ -4,6 +4,11 @@ import { NAME_LIMIT } from './limits.ts'
 
 const BYTE_ORDER_MARK = 0xfeff
 
+/** Half of a surrogate pair becomes U+FFFD, as in any conversion to UTF-8. */
+export function wellFormed(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, '\ufffd')
+}
+
 /** The UTF-8 bytes of `text`; -1 if it holds half of a surrogate pair, which UTF-8 cannot encode. */
 export function utf8Length(text: string): number {
   let bytes = text.length
