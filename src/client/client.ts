@@ -5,6 +5,7 @@ import type { PeerEvent } from '../protocol/outbox.ts'
 import type { Warnings } from '../runtime/warnings.ts'
 import type { Surroundings } from '../surroundings.ts'
 import type { Inbox } from './inbox.ts'
+import type { HandlerContext } from './isolate.ts'
 import type { Lifecycle } from './lifecycle.ts'
 import type { Message } from './message.ts'
 import type { StatRule } from './metrics.ts'
@@ -21,6 +22,7 @@ export type Warn = (
 export interface ClientContext<M, Command> {
   readonly view: View<M>
   readonly surroundings: Surroundings
+  readonly handlerContext: HandlerContext
   readonly lifecycle: Lifecycle
   readonly inbox: Inbox
   readonly unref: boolean

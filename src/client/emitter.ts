@@ -1,6 +1,5 @@
 import { EventEmitter } from 'eventemitter3'
-import type { Surroundings } from '../surroundings.ts'
-import { isolate } from './isolate.ts'
+import { type HandlerContext, isolate } from './isolate.ts'
 
 /** A function of the user's, with any parameters. */
 export type Handler = (...values: never[]) => unknown
@@ -15,18 +14,18 @@ interface Registrations {
 }
 
 /**
- * The user's event handlers. What one throws or rejects with is an uncaught error, and the next one still runs.
+ * The user's event handlers. What one throws or rejects with goes to the context, and the next one still runs.
  * An event reaches the handlers that were registered when it began, in their order.
  */
 export class Emitter {
-  readonly #surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>
+  readonly #context: HandlerContext
   readonly #onAdded: ((event: string) => void) | undefined
   readonly #emitter = new EventEmitter()
   /** Key: an event that has handlers. Bound: the service's own calls. */
   readonly #events = new Map<string, Registrations>()
 
-  constructor(surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>, onAdded?: (event: string) => void) {
-    this.#surroundings = surroundings
+  constructor(context: HandlerContext, onAdded?: (event: string) => void) {
+    this.#context = context
     this.#onAdded = onAdded
   }
 
@@ -35,11 +34,11 @@ export class Emitter {
   }
 
   on(event: string, handler: Handler): void {
-    this.#add(event, handler, isolate(handler as Call, this.#surroundings))
+    this.#add(event, handler, isolate(handler as Call, this.#context))
   }
 
   once(event: string, handler: Handler): void {
-    const isolated = isolate(handler as Call, this.#surroundings)
+    const isolated = isolate(handler as Call, this.#context)
     let hasRun = false
     const call: Call = (...values) => {
       // An earlier handler may have caused the same event again.
@@ -103,13 +102,13 @@ export type EventMethod<Self> = (event: string, handler: Handler) => Self
  * `keyOf` checks any other name, and returns the emitter's event for it.
  */
 export function eventMethods<Self>(
-  emitter: Emitter,
+  emitterOf: (event: string) => Emitter,
   self: () => Self,
   keyOf: (event: string) => string,
 ): Record<'on' | 'once' | 'off' | 'removeListener', EventMethod<Self>> {
   function method(name: 'on' | 'once' | 'off'): EventMethod<Self> {
     return (event, handler) => {
-      emitter[name](event === 'error' ? event : keyOf(event), handler)
+      emitterOf(event)[name](event === 'error' ? event : keyOf(event), handler)
       return self()
     }
   }

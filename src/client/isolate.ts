@@ -2,37 +2,54 @@ import { isThenable, printed, type Thenable } from '../checks.ts'
 import { RollcallError } from '../errors.ts'
 import type { Surroundings } from '../surroundings.ts'
 
+/** Where the user's handlers run. */
+export interface HandlerContext extends Pick<Surroundings, 'handedOver'> {
+  /** Receives what a handler has thrown or rejected with, and the arguments of that call. */
+  onError(error: unknown, values: readonly unknown[]): void
+}
+
+/** Errors go to the option `onHandlerError`. Without it they are uncaught, and so are its own. */
+export function handlerContextOf(
+  surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>,
+  onHandlerError?: (error: unknown) => unknown,
+): HandlerContext {
+  const handedOver = (): void => surroundings.handedOver()
+  const uncaught: HandlerContext = { handedOver, onError: (error) => surroundings.uncaught(error) }
+  if (onHandlerError === undefined) return uncaught
+  const report = isolate(onHandlerError, uncaught)
+  return { handedOver, onError: (error) => void report(error) }
+}
+
 /**
- * Wraps a user's handler, so that what it throws or rejects with is an uncaught error and never reaches the caller.
+ * Wraps a user's handler, so that what it throws or rejects with goes to the context and never reaches the caller.
  * For an async handler, the wrapper returns a promise that resolves when that has settled.
  */
 export function isolate<Values extends unknown[]>(
   handler: (...values: Values) => unknown,
-  surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>,
+  context: HandlerContext,
 ): (...values: Values) => Promise<unknown> | undefined {
   checkHandler(handler)
-  const uncaught = (error: unknown): void => surroundings.uncaught(error)
   return (...values) => {
-    surroundings.handedOver()
+    context.handedOver()
     try {
       const result = handler(...values)
-      if (isThenable(result)) return settlementOf(result, uncaught)
+      if (isThenable(result)) return settlementOf(result, context, values)
     } catch (error) {
-      uncaught(error)
+      context.onError(error, values)
     }
     return undefined
   }
 }
 
 /** A query builder runs its query at each call of `then`, so this is the only one. */
-function settlementOf(result: Thenable, uncaught: (error: unknown) => void): Promise<void> {
+function settlementOf(result: Thenable, context: HandlerContext, values: readonly unknown[]): Promise<void> {
   let settle: () => void
   const settled = new Promise<void>((resolve) => (settle = resolve))
   result.then(
     () => settle(),
     (error) => {
       settle()
-      uncaught(error)
+      context.onError(error, values)
     },
   )
   return settled

@@ -1,4 +1,5 @@
 import { RollcallError } from '../errors.ts'
+import { type Ending, explain } from './ending.ts'
 
 /** `idle` until start() is called, `starting` until it settles, `running`, `leaving` once leave() is called, `closed` for good. */
 export type ClusterState = 'idle' | 'starting' | 'running' | 'leaving' | 'closed'
@@ -14,9 +15,13 @@ export class Lifecycle {
   isLeaveCalled: boolean = false
   /** Nothing can be sent any more, although `state` waits for the last warnings. */
   isStopped: boolean = false
+  /** The first cause of its end. */
+  ending: Ending | undefined
+  readonly #hasRunningJob: () => boolean
 
-  constructor(observes: boolean) {
+  constructor(observes: boolean, hasRunningJob: () => boolean) {
     this.observes = observes
+    this.#hasRunningJob = hasRunningJob
   }
 
   get isActive(): boolean {
@@ -26,6 +31,10 @@ export class Lifecycle {
   /** Whether start() is waiting for nothing but the socket. */
   get isOpening(): boolean {
     return !this.isBound && this.hasKeys && this.state === 'starting' && !this.observes
+  }
+
+  get isLeavingWithJob(): boolean {
+    return this.state === 'leaving' && this.#hasRunningJob()
   }
 
   checkIsMember(): void {
@@ -39,12 +48,18 @@ export class Lifecycle {
   checkCanSend(method: string): void {
     this.checkIsMember()
     if (this.isActive && this.isBound) return
-    const isTooEarly = this.state === 'idle' || this.state === 'starting'
-    if (isTooEarly) throw this.error(`call start() before ${method}(), and await it`)
-    throw this.error(`call ${method}() before leave() or close(), or start a new Cluster`)
+    const isTooEarly = this.ending === undefined && (this.state === 'idle' || this.state === 'starting')
+    throw this.error(isTooEarly ? `call start() before ${method}(), and await it` : `${method}() can no longer send`)
   }
 
+  /** Once the end has begun, the error also names its cause and the remedy. */
   error(problem: string): RollcallError {
-    return new RollcallError('ROLLCALL_STATE', `the cluster is ${this.state}: ${problem}`)
+    const { state, ending } = this
+    const hasEnded = state === 'leaving' || state === 'closed'
+    const shownState = !hasEnded && (ending !== undefined || this.isStopped) ? 'ending' : state
+    const message = `the cluster is ${shownState}: ${problem}`
+    if (ending === undefined) return new RollcallError('ROLLCALL_STATE', message)
+    const options = typeof ending === 'string' ? undefined : { cause: ending }
+    return new RollcallError('ROLLCALL_STATE', `${message}. ${explain(ending, this.#hasRunningJob())}`, options)
   }
 }

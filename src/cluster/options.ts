@@ -75,6 +75,12 @@ export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptio
    */
   readonly leaveOn?: readonly LeaveSignal[] | undefined
   /**
+   * Receives what a handler of the cluster, a topic, presence or a lease's `holder` throws or rejects with, and the member goes on.
+   * The error of a lease's job stays uncaught, and so is what this function throws.
+   * Default: a handler's error is an uncaught exception, which a listener for `unhandledRejection` does not get.
+   */
+  readonly onHandlerError?: ((error: unknown) => void) | undefined
+  /**
    * True: follows the member list without being on it. Needs `seeds` or `discover`, since nobody contacts an observer.
    * Default: false.
    */
@@ -204,6 +210,7 @@ export interface ResolvedOptions<M, D = unknown> extends ResolvedKeyOptions {
   readonly settings: Settings
   readonly unref: boolean
   readonly leaveOn: readonly LeaveSignal[]
+  readonly onHandlerError: ((error: unknown) => void) | undefined
   readonly observe: boolean
   readonly thread: boolean
   readonly hungAfterMs: number
@@ -260,6 +267,7 @@ const FIELDS: Readonly<Record<keyof ClusterOptions<unknown>, Field>> = {
   sealing: optional(oneOf(SEALINGS)),
   unref: optional(flag),
   leaveOn: optional(arrayOf(oneOf(LEAVE_SIGNALS), 'signals')),
+  onHandlerError: optional(callable),
   observe: optional(flag),
   thread: optional(flag),
   hungAfterMs: optional(number({ whole: false, atLeast: BUSY_AFTER_MS, atMost: 2_147_483_647 })),
@@ -353,6 +361,7 @@ export function resolveOptions<M, D = unknown>(written: unknown): ResolvedOption
     settings: resolveSettings(options),
     unref: options.unref ?? false,
     leaveOn: options.leaveOn ?? [],
+    onHandlerError: options.onHandlerError,
     observe: options.observe ?? false,
     thread: options.thread ?? options.profile === 'fast',
     hungAfterMs: options.hungAfterMs ?? 30_000,

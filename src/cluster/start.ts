@@ -1,5 +1,6 @@
 /** The promise of `start()`. The runtime decides when the wait is over (src/runtime/joining/joining.ts). */
 import { forCaller } from '../client/caller.ts'
+import type { Ending } from '../client/ending.ts'
 import { onAbort } from '../client/signals.ts'
 import type { DeprecatedStarted } from '../deprecated.ts'
 import { RollcallError } from '../errors.ts'
@@ -43,8 +44,16 @@ export function defaultJoinTimeoutMs({ probeIntervalMs }: { readonly probeInterv
   return Math.max(5000, 2 * probeIntervalMs)
 }
 
-export function cutShort(by: 'leave' | 'close'): RollcallError {
-  return new RollcallError('ROLLCALL_STATE', `start() was interrupted: ${by}() was called before it had resolved`)
+/** How the message begins when a leave or a close comes before start() has resolved. */
+export const INTERRUPTED = 'start() was interrupted: '
+
+export function cutShort(by: Ending | undefined): RollcallError {
+  const call = by === 'leave' ? 'leave()' : 'close()'
+  const cause = by === 'leaveOn' ? 'a signal in leaveOn made the cluster leave' : `${call} was called`
+  return new RollcallError(
+    'ROLLCALL_STATE',
+    `${INTERRUPTED}${cause} before it had resolved; ignore this error during a shutdown`,
+  )
 }
 
 /** Settles once, by whatever comes first, and then leaves no listener on the signal. */

@@ -12,17 +12,14 @@ import { everyHeartbeat } from './watchdog.ts'
 /** How long a synchronous read or the exit notice waits for the protocol thread. */
 const CALL_TIMEOUT_MS = 1000
 
-/** `metadata-posted` precedes the thread's `metadata-set`, at the moment when an inline change would show. */
-export type ThreadEvent = RuntimeEvent | { readonly type: 'metadata-posted' }
-
 /** Commands whose effect the caller sees at once. */
-type Visible = Extract<Command, { type: 'leave' | 'close' | 'set-metadata' }>
+type Visible = Extract<Command, { type: 'leave' | 'close' }>
 
 /** The service's end of the port. It reports `leaving` and `ended` itself, so that callers see them at once, as inline. */
 export class ThreadPort implements Port {
   #setup: ThreadSetup
   readonly #surroundings: Surroundings & Threads
-  readonly #emit: (event: ThreadEvent) => void
+  readonly #emit: (event: RuntimeEvent) => void
   /** Handles calls before start(), and is never started itself. */
   readonly #idle: Runtime
   #phase: 'idle' | 'open' | 'leaving' | 'ended' = 'idle'
@@ -40,7 +37,7 @@ export class ThreadPort implements Port {
   /** This thread's clock minus the other's. Transit time inflates each sample, so the smallest counts. */
   #clockOffset = Infinity
 
-  constructor(setup: ThreadSetup, surroundings: Surroundings & Threads, emit: (event: ThreadEvent) => void) {
+  constructor(setup: ThreadSetup, surroundings: Surroundings & Threads, emit: (event: RuntimeEvent) => void) {
     this.#setup = setup
     this.#surroundings = surroundings
     this.#emit = emit
@@ -69,8 +66,7 @@ export class ThreadPort implements Port {
   post(command: Command): void {
     if (this.#phase === 'idle') return this.#postWhileIdle(command)
     if (command.type === 'exit') inStartContext(this.#surroundings, () => this.#call(command)?.forEach(this.#emit))
-    else if (command.type !== 'leave' && command.type !== 'close' && command.type !== 'set-metadata')
-      this.#forward(command)
+    else if (command.type !== 'leave' && command.type !== 'close') this.#forward(command)
     else if (this.#isDispatching) this.#deferred.push(command)
     else this.#apply(command)
   }
@@ -107,9 +103,9 @@ export class ThreadPort implements Port {
 
   #apply(command: Visible): void {
     if (this.#phase === 'ended') return
-    if (command.type !== 'close') {
+    if (command.type === 'leave') {
       this.#link?.post(command)
-      return this.#dispatch({ type: command.type === 'leave' ? 'leaving' : 'metadata-posted' })
+      return this.#dispatch({ type: 'leaving' })
     }
     this.#forward({ type: 'close' })
     this.#dispatch({ type: 'ended', reason: command.reason, spread: false })
@@ -125,7 +121,7 @@ export class ThreadPort implements Port {
     this.#link?.post({ type: 'ack' })
   }
 
-  #dispatch(event: ThreadEvent): void {
+  #dispatch(event: RuntimeEvent): void {
     if (this.#isOvertaken(event)) return
     if (event.type === 'leaving' || event.type === 'ended') this.#phase = event.type
     if (event.type === 'closed') this.#disconnect()
@@ -139,7 +135,7 @@ export class ThreadPort implements Port {
   }
 
   /** Whether leave() or close() came while the event was in transit. Clients still need theirs to count losses. */
-  #isOvertaken({ type }: ThreadEvent): boolean {
+  #isOvertaken({ type }: RuntimeEvent): boolean {
     if (this.#phase === 'ended') return type !== 'layer' && type !== 'forgotten' && type !== 'closed'
     return this.#phase === 'leaving' && (type === 'leaving' || type === 'started')
   }

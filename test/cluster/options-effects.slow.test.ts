@@ -155,6 +155,14 @@ const OPTIONS: Effects<Exclude<keyof ClusterOptions<unknown>, keyof ProfileSetti
     expect([surroundings.signals.size, (await alone({})).surroundings.signals.size]).toEqual([0, 0])
   },
 
+  async onHandlerError() {
+    const errors: unknown[] = []
+    const { town, a, b } = await pair({ onHandlerError: (error) => errors.push(error) }, {})
+    a.on('leave', () => Promise.reject('failed'))
+    await town.settled(b.leave())
+    expect(errors).toEqual(['failed'])
+  },
+
   async observe() {
     const listed = async (observe: boolean): Promise<unknown> => {
       const { seen, b } = await pair({}, { observe })

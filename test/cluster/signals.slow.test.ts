@@ -38,6 +38,13 @@ describe.each(Object.entries(CALLS))('A signal that many calls of %s() share', (
     else expect(await outcomes).toEqual(Array.from({ length: 20 }, () => ({ status: 'rejected', reason: 'enough' })))
   })
 
+  it('warns once if it stands in place of the options', async () => {
+    const { cluster, warnings } = await started()
+    for (const _ of [1, 2]) void Promise.allSettled([call(cluster, new AbortController().signal)])
+    const message = `${name}() ignores an AbortSignal in place of its options; pass it as { signal }`
+    expect(warnings).toMatchObject([{ code: 'ROLLCALL_OPTIONS', message }])
+  })
+
   it('keeps no closed cluster in memory', async () => {
     const { town, cluster } = await started()
     const { signal } = new AbortController()
@@ -46,4 +53,13 @@ describe.each(Object.entries(CALLS))('A signal that many calls of %s() share', (
     await Promise.allSettled([before, (async () => many(cluster, signal))()])
     expect(getEventListeners(signal, 'abort')).toEqual([])
   })
+})
+
+it('warns of a bare signal for start() and leave(), which go on without it', async () => {
+  const town = new Town()
+  const messages = []
+  const cluster = town.make('a').on('warning', ({ message }) => messages.push(message))
+  expect(await town.settled(cluster.start(AbortSignal.abort()))).toMatchObject({ joined: true })
+  expect(await town.settled(cluster.leave(AbortSignal.abort()))).toEqual({ spread: true })
+  expect(messages).toEqual([expect.stringMatching(/^start\(\) ignores/), expect.stringMatching(/^leave\(\) ignores/)])
 })

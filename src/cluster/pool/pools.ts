@@ -1,6 +1,7 @@
 /** The pools of one cluster, and what they share. */
 import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import type { MemberEvent } from '../../client/view.ts'
+import type { RollcallError } from '../../errors.ts'
 import type { Surroundings } from '../../surroundings.ts'
 import { namesWarning } from './errors.ts'
 import { poolSettings } from './options.ts'
@@ -65,8 +66,8 @@ export class Pools<M> {
   }
 
   /** The cluster has closed. Open calls go on, since they do not need it. */
-  end(): void {
-    for (const pool of this.#open.keys()) void pool.close()
+  end(failure: RollcallError): void {
+    for (const pool of this.#open.keys()) void pool.close(failure)
     this.#open.clear()
   }
 

@@ -110,16 +110,22 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 
   send(name: string, value: D): boolean {
-    const { lifecycle, view } = this.#parts
+    const { lifecycle, view, warnings } = this.#parts
     checkName(name)
     const payload = encodedDirect(value)
     lifecycle.checkIsMember()
-    if (!lifecycle.isActive || view.peer(name) === undefined) return false
+    if (!lifecycle.isActive) {
+      if (lifecycle.isLeavingWithJob)
+        warnings.warn({ kind: 'job-send' }, () => lifecycle.error('send() has dropped a message'))
+      return false
+    }
+    if (view.peer(name) === undefined) return false
     if (payload.notPlain !== undefined && this.#plainOnly.has(name)) throw notPlainError(name, payload.notPlain)
     this.#checkSize(name, payload.data)
-    const isAccepted = this.#takeSendToken(name) && this.#queue.add({ type: 'send', name, ...payload })
-    if (!isAccepted) this.losses.stats.rejected++
-    return isAccepted
+    const hasToken = this.#takeSendToken(name)
+    if (hasToken && this.#queue.add({ type: 'send', name, ...payload })) return true
+    this.losses.onRejected(name, hasToken ? 'full' : 'rate')
+    return false
   }
 
   ask(name: string, value: D, options: AskOptions): Promise<D> {

@@ -8,6 +8,11 @@ const UNHANDLED = {
   closed: 'the cluster closed before its handler could run; call leave() with a longer timeoutMs',
 } as const
 
+const REJECTED = {
+  full: 'its queue is full; send it again later when send() returns false, or await ask() or publish(), which wait for room',
+  rate: 'it runs rollcall 0.2, which has no flow control; send less, or upgrade that member',
+} as const
+
 /** Counts the direct messages that are dropped, and warns about them. */
 export class Losses {
   readonly stats: Record<keyof MessagingStats, number> = {
@@ -19,10 +24,15 @@ export class Losses {
     lost: 0,
     unhandled: 0,
   }
-  readonly #warn: (kind: 'lost' | 'unhandled', about: string, message: string) => void
+  readonly #warn: (kind: 'rejected' | 'lost' | 'unhandled', about: string, message: string) => void
 
   constructor(warn: Warn) {
     this.#warn = (kind, about, message) => warn({ kind, about }, 'ROLLCALL_OVERFLOW', message)
+  }
+
+  onRejected(name: string, why: keyof typeof REJECTED): void {
+    this.stats.rejected++
+    this.#warn('rejected', name, `send() has dropped a message to ${JSON.stringify(name)}: ${REJECTED[why]}`)
   }
 
   /** Without a name, it is this member that has ended. */

@@ -60,9 +60,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
   lease(name: string, options: WithText<LeaseOptions>): Lease {
     this.#context.lifecycle.checkIsMember()
     const settings = resolveSettings(name, options)
-    if (this.#state !== 'open') {
-      throw new RollcallError('ROLLCALL_STATE', 'the cluster is leaving or closed: it can no longer hold a lease')
-    }
+    if (this.#state !== 'open') throw this.#context.lifecycle.error('it can no longer hold a lease')
     const entry = this.#entries.get(name) ?? this.#open(settings, options.store)
     if (
       entry.settings.fingerprint !== settings.fingerprint ||
@@ -163,6 +161,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     const candidacy = ++this.#candidacies
     const handle = new LeaseHandle(lease, {
       surroundings: this.#context.surroundings,
+      handlerContext: this.#context.handlerContext,
       self: this.#context.view.self.name,
       holder: () => entry.holder?.name,
       isHolderCurrent: () => this.#isHolderCurrent(entry),

@@ -70,7 +70,9 @@ export interface Lease {
   /**
    * With `gain`: calls the handler at the start of each term. A current term that no handler and no reader of `token` has
    * seen begins for the service with that call, in the next turn of the event loop; until then `token` is undefined.
-   * `Cluster.leave` keeps the term until a promise that the handler returns has settled. What it throws is an uncaught error.
+   * `Cluster.leave` keeps the term until a promise that the handler returns has settled.
+   * What it throws is an uncaught error, also with `onHandlerError`. The exception is the reason of its own `signal`,
+   * directly or as a `cause`, so the signal may be passed to `fetch()` or `setTimeout()`.
    *
    * With `holder`: calls the handler whenever that property changes.
    */

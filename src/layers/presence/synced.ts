@@ -1,6 +1,7 @@
 import { abortSignal, number, objectOf, optional, printed, problemList, problemsOf } from '../../checks.ts'
 import { forCaller, forCallers, withCaller } from '../../client/caller.ts'
 import type { ClientContext } from '../../client/client.ts'
+import { warnOfBareSignal } from '../../client/ignored-arguments.ts'
 import { Pending } from '../../client/pending.ts'
 import { RollcallError } from '../../errors.ts'
 import { durationMs, optionsOf, type WithText } from '../../input/normalize.ts'
@@ -37,7 +38,8 @@ export class SyncWaits<M> {
   }
 
   async add(options: WithText<SyncedOptions>): Promise<void> {
-    const { keepAlive, lifecycle, surroundings, unref } = this.#context
+    const { keepAlive, lifecycle, surroundings, unref, warn } = this.#context
+    warnOfBareSignal(warn, 'synced', options)
     const { signal, timeoutMs } = checkOptions(options)
     lifecycle.checkIsMember()
     if (lifecycle.state === 'closed') throw lifecycle.error('presence entries no longer arrive')

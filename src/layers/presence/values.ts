@@ -2,6 +2,7 @@
 import { atOnce, printed } from '../../checks.ts'
 import { messageOf, RollcallError } from '../../errors.ts'
 import { encodePlain } from '../../wire/metadata.ts'
+import { wellFormed } from '../../wire/text.ts'
 import { decodePlainPayload } from '../payload/message.ts'
 import type { Entry } from './entries.ts'
 import { encodeRecord } from './frames.ts'
@@ -12,6 +13,12 @@ export type ReadPresence = ((raw: unknown, key: string) => unknown) | undefined
 export function checkString(what: string, value: unknown): void {
   if (typeof value !== 'string')
     throw new RollcallError('ROLLCALL_OPTIONS', `${what} must be a string; got ${printed(value)}`)
+}
+
+/** The key as peers will see it. */
+export function keyOf(given: string): string {
+  checkString('a presence key', given)
+  return wellFormed(given)
 }
 
 /** The entry as peers will see it. Throws if it cannot be sent or read. */
@@ -42,13 +49,7 @@ export function readValue(key: string, bytes: Uint8Array, read: ReadPresence): u
 }
 
 function checkKey(key: string): void {
-  checkString('a presence key', key)
-  if (key === '' || /\p{Surrogate}/u.test(key)) {
-    throw new RollcallError(
-      'ROLLCALL_OPTIONS',
-      `a presence key must be well-formed Unicode and not empty; got ${printed(key)}`,
-    )
-  }
+  if (key === '') throw new RollcallError('ROLLCALL_OPTIONS', 'a presence key must not be empty')
   const bytes = Buffer.byteLength(key)
   if (bytes > KEY_LIMIT)
     throw new RollcallError('ROLLCALL_LIMIT', `a presence key may take ${KEY_LIMIT} bytes in UTF-8; got ${bytes}`)

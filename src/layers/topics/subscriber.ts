@@ -16,7 +16,8 @@ const PILE_UP_MS = 1000
 
 export type Handler<M> = (data: unknown, from: Member<M>) => unknown
 
-export interface SubscriberContext<M> extends MailboxContext, TopicOptions, Pick<ClientContext<M, unknown>, 'warn'> {
+export interface SubscriberContext<M>
+  extends MailboxContext, TopicOptions, Pick<ClientContext<M, unknown>, 'handlerContext' | 'warn'> {
   readonly topic: string
   /** The publisher as it is by now, since it may have left while its message waited. */
   readonly sender: (from: Member<M>) => Member<M>
@@ -35,7 +36,7 @@ export class Subscriber<M> {
 
   constructor(handler: Handler<M>, { concurrency, local = false }: SubscribeOptions, context: SubscriberContext<M>) {
     this.#context = context
-    this.#call = isolate(handler, context.surroundings)
+    this.#call = isolate(handler, context.handlerContext)
     this.#isLimited = concurrency !== undefined
     this.isLocal = local
     this.mailbox = this.#isLimited || local ? new Mailbox(concurrency ?? Infinity, context) : undefined

@@ -45,8 +45,8 @@ describe.each([false, true])('publish() during start(), with thread: %s,', (thre
   it('rejects with the cause if the start fails', async () => {
     const { town, started, topic } = await reload()
     const error = await town.settled(outcomeOf(topic.publish(1)))
-    expect(error).toMatchObject({ code: 'ROLLCALL_STATE' })
-    expect(await started).toMatchObject({ code: 'ROLLCALL_ADDRESS' })
+    expect(error).toMatchObject({ code: 'ROLLCALL_STATE', cause: { code: 'ROLLCALL_ADDRESS' } })
+    expect(error.cause).toBe(await started)
   })
 
   it.each(['leave', 'close'])('rejects at %s()', async (end) => {
