@@ -11,7 +11,7 @@ const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 
 lease.on('gain', async ({ token, signal }) => {
   while (!signal.aborted) {
     console.log(name, 'runs a batch with token', token)
-    await sleep(200)
+    await sleep(200, undefined, { signal })
   }
 })
 await cluster.start()

@@ -1,0 +1,48 @@
+/** A lease's job that publishes, and stops gracefully: `node examples/guide/publishing-job.mjs NAME PORT [SEED...]`. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Cluster } from 'rollcall'
+
+const [name, port, ...seeds] = process.argv.slice(2)
+const cluster = new Cluster({ name, host: process.env.HOST ?? '127.0.0.1', port, seeds })
+cluster.on('warning', (warning) => console.warn(warning.message))
+const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
+
+let count = 0
+async function runBatch(token) {
+  const id = `${token}/${++count}`
+  console.log('began', id)
+  await sleep(300)
+  console.log('finished', id)
+  return id
+}
+
+// #region stop
+const batches = new Set() // the batch of an earlier term may still be running
+let isStopping = false
+
+lease.on('gain', async ({ token, signal }) => {
+  while (!isStopping) {
+    const batch = runBatch(token).then((result) => cluster.topic('billed').publish(result))
+    batches.add(batch)
+    await batch.finally(() => batches.delete(batch))
+    await sleep(200, undefined, { signal }) // ends the job when the term ends
+  }
+})
+
+async function stop() {
+  isStopping = true // begin no further batch
+  await Promise.allSettled(batches)
+  await cluster.leave() // delivers what has been published
+}
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, stop)
+// #endregion
+
+await cluster.start().catch((error) => {
+  if (!isStopping) throw error
+})
+
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
