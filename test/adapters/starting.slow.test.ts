@@ -191,7 +191,7 @@ describe("A new server's first request", () => {
   it.each([
     ['lan', false, [0.2, 1]],
     ['lan', true, [0.2, 1]],
-    ['wan', false, [131, 173]],
+    ['wan', false, [191, 211]],
   ])('finds every server beside workers: %s, thread: %s', async (profile, thread, latencyMs) => {
     town.world.network.linkAll({ latencyMs })
     const others = await running(4, 2, { profile })
