@@ -238,7 +238,7 @@ describe("A new server's first request", () => {
     await town.settled(fresh.cluster.start())
     const [found, tookMs] = await timed(fresh.main.fetchSockets())
     expect(found).toEqual(names(9))
-    expect(tookMs).toBeLessThanOrEqual(DISCOVERY_MS)
+    expect(tookMs).toBeCloseTo(DISCOVERY_MS)
     await town.settled(Promise.all([make(10).start(), fresh.cluster.waitFor(3)]))
     expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
   })
@@ -279,6 +279,16 @@ describe("A new server's first request", () => {
     slow.main.adapter.receive(...request)
     expect(await town.settled(found)).toEqual(names(0, 9))
   })
+})
+
+it('A member with a server still warns of an end that the service does not handle', async () => {
+  await running(2)
+  const { cluster } = serve(make(1, {}, 'other-host'))
+  cluster.on('warning', (warning) => warnings.push(warning))
+  await town.settled(cluster.start({ joinTimeoutMs: 0 }))
+  const cause = await town.settled(cluster.closed)
+  expect(cause).toMatchObject({ code: 'ROLLCALL_NAME_TAKEN' })
+  expect(warnings.at(-1)).toMatchObject({ code: 'ROLLCALL_STATE', cause })
 })
 
 describe('Two servers on one Cluster', () => {
