@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const [name, port, ...seeds] = process.argv.slice(2)
-const cluster = new Cluster({ name, host: process.env.HOST ?? '127.0.0.1', port, seeds })
+const { HOST = '127.0.0.1', ROLLCALL_CLUSTER } = process.env
+const cluster = new Cluster({ name, host: HOST, port, seeds, cluster: ROLLCALL_CLUSTER })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
 

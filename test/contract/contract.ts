@@ -285,7 +285,7 @@ export function contract(driver: ContractDriver): void {
         expect(world.uncaught).toEqual([thrown, rejected, thrown, rejected])
       })
 
-      it('calls inside a handler take effect after it, before the next event', async () => {
+      it('metadata that a handler sets shows at once, also to the next handler', async () => {
         const a = await first({ metadata: 0 })
         const seen: unknown[] = []
         a.once('join', () => {
@@ -295,7 +295,7 @@ export function contract(driver: ContractDriver): void {
         a.on('join', () => seen.push(a.self.metadata))
         await joined(a, { name: 'b' })
         await world.settle(a.waitFor('b'))
-        expect(seen).toEqual([0, 0])
+        expect(seen).toEqual([1, 1])
         expect(a.self.metadata).toBe(1)
       })
 

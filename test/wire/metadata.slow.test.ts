@@ -109,7 +109,6 @@ describe('Metadata', () => {
   it.each<[string, unknown, string]>([
     ['NaN', { load: Number.NaN }, 'metadata.load is NaN'],
     ['an infinity', { load: [0, Number.NEGATIVE_INFINITY] }, 'metadata.load[1] is -Infinity'],
-    ['minus zero', -0, 'metadata is -0'],
     ['a large integer', { tags: [0, 1, { at: 1n }] }, 'metadata.tags[2].at is a bigint'],
     ['a function', { f: () => 1 }, 'metadata.f is a function'],
     ['a method', { toJSON() { return 1 } }, 'metadata.toJSON is a function'],
@@ -141,8 +140,6 @@ describe('Metadata', () => {
     ['a symbol as a key', { [Symbol('s')]: 1 }, 'metadata has the key Symbol(s)'],
     ['the key __proto__', JSON.parse('{"__proto__": {"admin": true}}'),
       'metadata.__proto__ has a key that sets a prototype elsewhere'],
-    ['half of a pair', ['a\ud83d'], 'metadata[0] is text with half of a surrogate pair'],
-    ['half of a pair in a key', { '\ude42': 1 }, 'metadata["\\ude42"] has a key with half of a surrogate pair'],
     ['a byte order mark in front', { a: '\ufeffb' }, 'metadata.a is text that begins with a byte order mark'],
     ['a byte order mark in front of a key', { '\ufeffa': 1 }, 'metadata["\ufeffa"] has a key that begins with a byte order mark'],
   ])('with %s would arrive different and is refused with its path', (_what, value, expected) => {

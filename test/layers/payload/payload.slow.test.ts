@@ -83,10 +83,17 @@ describe.each([
   })
 })
 
+/** Whether it holds -0 or half of a surrogate pair. 0.3 refuses those, and `encodePlain` converts them. */
+function isConverted(value) {
+  if (typeof value === 'string') return !value.isWellFormed()
+  if (typeof value !== 'object' || value === null) return Object.is(value, -0)
+  return Object.entries(value).some(([key, part]) => part !== undefined && (isConverted(key) || isConverted(part)))
+}
+
 describe('A direct message', () => {
   it('has the bytes that 0.3 gives it, and is marked if 0.3 cannot read it', () => {
     const check = (value: unknown) => {
-      const before = encodePlain(value ?? null, 'message', ENCODED_LIMIT)
+      const before = isConverted(value) ? { ok: false } : encodePlain(value ?? null, 'message', ENCODED_LIMIT)
       const now = encodeDirectPayload(value)
       if (before.ok) deepStrictEqual(bytesOf(now), before.bytes)
       expect([now.ok && now.notPlain === undefined, decodePlainPayload(bytesOf(now)).ok]).toEqual([

@@ -66,7 +66,6 @@ describe('Presence', () => {
   it.each([
     ['OPTIONS', 'set', [7, 1]],
     ['OPTIONS', 'set', ['', 1]],
-    ['OPTIONS', 'set', ['\ud800', 1]],
     ['OPTIONS', 'delete', [7]],
     ['OPTIONS', 'of', [{}]],
     ['OPTIONS', 'get', []],
