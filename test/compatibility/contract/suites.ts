@@ -24,6 +24,12 @@ const UNSENT_REPLY: Exception = {
   now: 'the reply from "b" cannot be sent; see the ROLLCALL_MESSAGE warning on that member',
 }
 
+const METADATA_AT_ONCE: Exception = {
+  why: 'Since 0.16 setMetadata() shows at once inside a handler too. Before, a second change in one event undid the first.',
+  before: /(expect\(seen\)\.toEqual\()\[0, 0\](\)\s+expect\(a\.self\.metadata\))/g,
+  now: '$1[1, 1]$2',
+}
+
 const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.1': [
     {
@@ -41,6 +47,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
       before: /(b\.waitFor\('a'\)\))(\s+expect\(b\.joined\))/g,
       now: "$1; await world.settle(a.waitFor('b'));$2",
     },
+    METADATA_AT_ONCE,
   ],
   '0.2': [
     {
@@ -55,20 +62,21 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
     },
     BROADCAST_REMEDY,
     UNSENT_REPLY,
+    METADATA_AT_ONCE,
   ],
-  '0.3': [BROADCAST_REMEDY, UNSENT_REPLY],
-  '0.4': [],
-  '0.5': [],
-  '0.6': [],
-  '0.7': [],
-  '0.8': [],
-  '0.9': [],
-  '0.10': [],
-  '0.11': [],
-  '0.12': [],
-  '0.13': [],
-  '0.14': [],
-  '0.15': [],
+  '0.3': [BROADCAST_REMEDY, UNSENT_REPLY, METADATA_AT_ONCE],
+  '0.4': [METADATA_AT_ONCE],
+  '0.5': [METADATA_AT_ONCE],
+  '0.6': [METADATA_AT_ONCE],
+  '0.7': [METADATA_AT_ONCE],
+  '0.8': [METADATA_AT_ONCE],
+  '0.9': [METADATA_AT_ONCE],
+  '0.10': [METADATA_AT_ONCE],
+  '0.11': [METADATA_AT_ONCE],
+  '0.12': [METADATA_AT_ONCE],
+  '0.13': [METADATA_AT_ONCE],
+  '0.14': [METADATA_AT_ONCE],
+  '0.15': [METADATA_AT_ONCE],
 }
 
 /** The suites import nothing else of the package. */
