@@ -121,7 +121,11 @@ const EXERCISED = including({
   payloads: ifPresent(byName(payloadOutcome)),
   changedPayload: ifPresent(text),
   arrayConditions: ifPresent(arrayOf(text, 'names')),
-  backends: ifPresent(byName(including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag }))),
+  backends: ifPresent(
+    byName(
+      including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag, untried: ifPresent(arrayOf(text, 'limits')) }),
+    ),
+  ),
 })
 
 const RESULT = including({

@@ -7,7 +7,7 @@
  */
 import { keyFor, threefry, type Words } from '../kernel/random.ts'
 import { FaultyLink, isFaulty } from './faulty-link.ts'
-import { happens, latencyOf, uniformMs } from '../kernel/latency.ts'
+import { happens, type LatencyOptions, latencyOf, uniformMs } from '../kernel/latency.ts'
 import { type LinkOptions, linkSettings, type LinkSettings } from './link-options.ts'
 
 export type { LinkOptions } from './link-options.ts'
@@ -80,6 +80,11 @@ export class Links {
       this.#losses = new Set([this.#default.loss, ...own])
     }
     return this.#losses.size === 1 ? this.#default.loss : undefined
+  }
+
+  /** That of the default link. */
+  get latencyMs(): LatencyOptions {
+    return this.#default.settings.latencyMs
   }
 
   /** Replaces the default, which also supplies what the options of single links do not give. */

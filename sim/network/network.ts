@@ -10,6 +10,7 @@
 import type { Address } from '../../src/protocol/types.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import type { Faults } from '../kernel/faults.ts'
+import type { LatencyOptions } from '../kernel/latency.ts'
 import { type Cause, HostCall, type Scheduler, Task } from '../kernel/scheduler.ts'
 import type { Fate, Trace } from '../kernel/trace.ts'
 import { MachineClock } from '../machine/clock.ts'
@@ -397,6 +398,11 @@ export class Network {
   uplink(host: Machine, { bytesPerSecond, queueBytes }: UplinkOptions): void {
     if (bytesPerSecond === undefined) this.#uplinks.delete(host)
     else this.#uplinks.set(host, new Uplink(bytesPerSecond, queueBytes))
+  }
+
+  /** That of the default link. */
+  get latencyMs(): LatencyOptions {
+    return this.#links.latencyMs
   }
 
   linkAll(options: LinkOptions): void {

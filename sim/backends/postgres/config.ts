@@ -7,6 +7,8 @@ export interface ServerConfig {
   readonly patienceMs: number
   /** The file with the prepared data directory. Without it, the server runs `initdb`. */
   readonly image?: string
+  /** The entry of the migration, while that runs. */
+  readonly migration?: string
 }
 
 export function environmentOf(config: ServerConfig): Record<string, string> {

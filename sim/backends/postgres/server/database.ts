@@ -1,4 +1,5 @@
 /** What all clients of the server share. */
+import { noteDeviation } from '../../../service/backend-channel.ts'
 import type { Engine } from './engine.ts'
 import type { SqlProblem } from './errors.ts'
 import { warnOf } from './limits.ts'
@@ -26,6 +27,8 @@ export class Database {
   readonly clients: Map<number, Client> = new Map()
   logins = 0
   lastSchemaChange: { readonly atMs: number; isCommitted: boolean } | undefined
+  /** In words, the last rollback that a server would not have made. */
+  lastRollBack: string | undefined
   /** As after a server's restart, a process id that a client has stored is unlikely to exist. */
   #lastPid = 100 + Math.floor(Math.random() * 1_000_000)
   #firstName: string | undefined
@@ -47,6 +50,11 @@ export class Database {
     if (database !== this.#firstName) warnOf('secondDatabase')
     const connections = [...this.clients.values()].filter(({ isLoggedIn }) => isLoggedIn).length
     if (connections > Number(this.engine.native.setting('max_connections'))) warnOf('maxConnections')
+  }
+
+  noteRollBack(what: string): void {
+    this.lastRollBack = what
+    noteDeviation(what)
   }
 
   /** Makes the commits of the client that has the turn durable, and only then sends their notifications. */

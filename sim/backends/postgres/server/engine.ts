@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ServerConfig } from '../config.ts'
+import { installBundles, PREFIX } from './bundles.ts'
 import { SqlError } from './errors.ts'
 import { packImage, SEGMENT_MIB, unpackImage } from './image.ts'
 import { Native } from './native.ts'
@@ -71,6 +72,7 @@ export class Engine {
       startParams: [...withoutSearchPath(PGlite.defaultStartParams), ...SETTINGS.flatMap((setting) => ['-c', setting])],
     })
     await pglite.waitReady
+    installBundles(pglite.Module.FS, config.directory)
     log?.keepControlFile(pglite.Module.FS, root)
     return new Engine(pglite, root, clock, log)
   }
@@ -116,7 +118,7 @@ export class Engine {
   }
 
   hasExtension(name: string): boolean {
-    return this.pglite.Module.FS.readdir('/pglite/share/postgresql/extension').includes(`${name}.control`)
+    return this.pglite.Module.FS.readdir(`${PREFIX}/share/postgresql/extension`).includes(`${name}.control`)
   }
 
   /** Returns the image. After a clean shutdown it needs no recovery, which would empty its unlogged tables. */

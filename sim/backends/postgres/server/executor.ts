@@ -1,5 +1,4 @@
 /** Runs one connection's messages in its turns, and decides when a turn ends. */
-import { noteDeviation } from '../../../service/backend-channel.ts'
 import type { Database } from './database.ts'
 import { SqlError, type SqlProblem, TIMEOUTS } from './errors.ts'
 import { type Refusal, refusalOf, warnOf } from './limits.ts'
@@ -66,6 +65,7 @@ export class Executor {
   idle(): void {
     if (this.#turn === undefined) return
     this.#turn = 'idle'
+    this.#database.turns.awaitClient()
     clearTimeout(this.#timers.patience)
     this.#timers.patience = setTimeout(() => {
       this.#turn = 'overdue'
@@ -128,14 +128,16 @@ export class Executor {
       const what =
         `rolled back a transaction of ${this.#owner.host} that was idle for ${patienceMs} ms while others waited ` +
         '(writers take turns: raise patienceMs for a slow one, and do not await another connection in it)'
-      noteDeviation(what)
+      this.#database.noteRollBack(what)
       if (engine.native.setting('idle_in_transaction_session_timeout') === '0') warnOf('idleTransaction')
       this.#owner.close({ ...TIMEOUTS.idle_in_transaction_session_timeout, message: `The Postgres backend ${what}` })
     }
   }
 
   #refuse(refusal: Refusal): never {
-    noteDeviation(`rolled back a transaction of ${this.#owner.host} to let others run, and could not repeat it`)
+    this.#database.noteRollBack(
+      `rolled back a transaction of ${this.#owner.host} to let others run, and could not repeat it`,
+    )
     throw new SqlError(refusalOf(refusal))
   }
 

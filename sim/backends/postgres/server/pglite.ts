@@ -46,6 +46,7 @@ export interface MemoryFile {
 
 /** Emscripten's file system. */
 export interface MemoryFiles {
+  analyzePath(path: string): { readonly exists: boolean }
   isDir(mode: number): boolean
   mkdirTree(path: string): void
   open(path: unknown, ...rest: unknown[]): unknown

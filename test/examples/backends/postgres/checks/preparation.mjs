@@ -38,9 +38,29 @@ await test('databases with extensions can be prepared at the same time', async (
     assert.deepEqual(await (await start(t, db)).query('m0', text), [20])
 })
 
+await test('bundled extensions need no option, give no warning, and work after a crash', async (t) => {
+  const sql = 'CREATE EXTENSION earthdistance CASCADE; CREATE EXTENSION moddatetime; CREATE EXTENSION citext'
+  // As TypeORM does, it ignores an error.
+  const migrate = migration(`await connect()
+    for (const name of await query("SELECT name FROM pg_available_extensions WHERE name IN ('pgcrypto', 'uuid-ossp')"))
+      await query(\`CREATE EXTENSION IF NOT EXISTS "\${name}"\`).catch(() => {})
+    process.exit()`)
+  const text = `SELECT 'A'::citext = 'a', cube_dim(ll_to_earth(0, 0)), length(digest('a', 'sha1')),
+    length(uuid_generate_v4()::text) AS uuid, 'a=>1'::hstore -> 'a' AS value`
+  const warnings = await warningsOf(async () => {
+    const { sim, query, reconnect } = await start(t, await postgres({ sql, migrate }))
+    await query('m0', 'CREATE EXTENSION hstore')
+    sim.restart('db')
+    await reconnect()
+    assert.deepEqual(await query('m0', text), [true, 3, 20, 36, '1'])
+  })
+  assert.equal(warnings, '')
+})
+
 await test('a problem in sql has its line and a remedy', async () => {
   for (const [sql, message] of [
-    ['SELECT 1;\n-- comment\nCREATE EXTENSION citext', /line 3: .*extensions: \['citext'\]/],
+    ['SELECT 1;\n-- comment\nCREATE EXTENSION vector', /line 3: .*extensions: \['vector'\]/],
+    ['CREATE EXTENSION postgis', /"postgis" is not available. PGlite does not bundle it/],
     ['CREATE TABLE t (n int);\nCOPY t FROM stdin;\n1\n\\.', /line 2: .*pg_dump --inserts/],
     ['GRANT ALL ON SCHEMA public TO nobody', /role "nobody" does not exist/],
     ['\\i other.sql', /only psql/],
@@ -86,6 +106,23 @@ await test('a migration that may not have finished gives a warning', async () =>
     ["await connect({ host: 'localhost' }).catch(console.error)", /never connected[^]*ECONNREFUSED/],
     ["await connect(); await query('BEGIN; CREATE TABLE t ()')", /did not commit/],
     ["await connect(); setInterval(() => query('CREATE TABLE t' + Date.now() + ' ()'), 4300)", /still changing/],
-  ])
-    assert.match(await warningsOf(() => postgres({ migrate: migration(code) })), warning)
+    ["await connect(); await query('SELECT pg_sleep(1)').catch(() => {})", /cannot run pg_sleep/],
+    ["await connect(); await query('CREATE DATABASE other')", /used a second database/],
+  ]) {
+    const text = await warningsOf(() => postgres({ migrate: migration(code) }))
+    assert.match(text, warning)
+    assert.match(text, /^The migration [^]*in the option sql\.$/)
+  }
+})
+
+await test('a migration that the backend has rolled back gets one warning, which says so', async () => {
+  // It goes on, so its last change is committed.
+  const migrate = migration(`import { open } from './client.mjs'
+    await connect()
+    await query('BEGIN; CREATE TABLE carts ()')
+    await (await open()).query('CREATE TABLE orders ()')
+    process.exit()`)
+  const text = await warningsOf(() => postgres({ migrate }))
+  assert.match(text, /^The migration .* the backend itself rolled back a transaction[^]*in the option sql\.$/)
+  assert.doesNotMatch(text, /idle_in_transaction_session_timeout|50 ms/)
 })

@@ -5,8 +5,8 @@ import { Simulation } from 'rollcall/sim'
 
 export const program = () => ({ entry: new URL('./client.mjs', import.meta.url) })
 
-export async function start(t, db, seed = 1) {
-  const sim = new Simulation({ seed, members: 2, program, backends: { db } })
+export async function start(t, db, seed = 1, network = {}) {
+  const sim = new Simulation({ seed, network, members: 2, program, backends: { db } })
   t.after(() => sim[Symbol.asyncDispose]())
   const connect = (host, options) => sim.call(host, (client) => client.connect(options))
   const query = (host, ...args) => sim.call(host, (client) => client.query(...args))

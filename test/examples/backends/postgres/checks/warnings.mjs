@@ -1,7 +1,8 @@
 // Each warning comes once in a process, so the quiet cases come first.
-import { start, warningsOf } from './rig.mjs'
+import { program, start, warningsOf } from './rig.mjs'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { checkProperty } from 'rollcall/sim'
 import { postgres } from 'rollcall/sim/backends'
 
 const sql = 'CREATE TABLE counter AS SELECT 0 AS n; ALTER SYSTEM SET max_connections = 32'
@@ -29,8 +30,58 @@ await test('a long queue of short transactions gives no warning, nor does a long
   assert.equal(warnings, '')
 })
 
+/** Two connections each run a transaction that only sends its statements. */
+async function increment({ open }) {
+  const clients = [await open(), await open()]
+  await Promise.all(
+    clients.map(async (client) => {
+      for (const text of ['BEGIN', INCREMENT, INCREMENT, INCREMENT, 'COMMIT']) await client.query(text)
+      await client.end()
+    }),
+  )
+}
+
+await test('a wait that slow links explain gives no warning', async (t) => {
+  const { sim } = await start(t, db, 1, { latencyMs: [37, 74] })
+  assert.equal(await warningsOf(() => sim.call('m0', increment)), '')
+})
+
+await test('a wait after a fault gives no warning', async (t) => {
+  const faults = [(sim) => sim.pause('m0', 730), (sim) => sim.link('m0', 'db', { spikes: { chance: 1, ms: 730 } })]
+  for (const fault of faults) {
+    const { sim, query, queryAfter } = await start(t, db)
+    await query('m0', `BEGIN; ${INCREMENT}`)
+    await queryAfter(7, 'm0', 'COMMIT')
+    fault(sim)
+    const sinceMs = sim.now
+    assert.equal(await warningsOf(() => query('m1', INCREMENT)), '')
+    assert.ok(sim.now - sinceMs > 50)
+  }
+})
+
+await test("a search's result names the limit instead, if a run has met it", async () => {
+  const resultWith = async (call) => {
+    const options = { members: 2, runs: 1, faults: ['partition'], program, backends: { db }, finally: { call } }
+    return String(await checkProperty(options))
+  }
+  const slowly = async ({ open }) => {
+    const [writer, reader] = [await open(), await open()]
+    await writer.query(`BEGIN; ${INCREMENT}`)
+    setTimeout(() => writer.query('COMMIT'), 57)
+    await reader.query('TABLE counter')
+  }
+  const limit = /^Not tried on db: .*writers take turns/m
+  const warnings = await warningsOf(async () => {
+    assert.match(await resultWith((sim) => sim.call('m0', slowly)), limit)
+    assert.doesNotMatch(await resultWith((sim) => sim.call('m0', increment)), limit)
+  })
+  assert.doesNotMatch(warnings, /Postgres/)
+})
+
 await test('a query that waits for a commit warns of what that hides', async (t) => {
-  const { query, queryAfter } = await start(t, db)
+  const { sim, query, queryAfter } = await start(t, db)
+  // It delays nobody.
+  sim.leapWallClock('m1', 1370)
   await query('m0', `BEGIN; ${INCREMENT}`)
   await queryAfter(57, 'm0', 'COMMIT')
   const warnings = await warningsOf(async () => assert.deepEqual(await query('m1', 'TABLE counter'), [1]))
