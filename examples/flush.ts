@@ -1,4 +1,7 @@
-/** Cache invalidation over a topic: `node dist/examples/flush.js`. Two members are in one process here. */
+/**
+ * Cache invalidation over a topic: `node dist/examples/flush.js`. Two members are in one process here.
+ * guide/subscriptions.ts shows how to fill such a cache safely.
+ */
 import { Cluster } from 'rollcall'
 
 async function startServer(name: string, seeds: string[]) {

@@ -1,4 +1,7 @@
-/** Reshards once although three members join: `node dist/examples/reshard.js`. All four share this process. */
+/**
+ * Places a shard once although three members join: `node dist/examples/reshard.js`. All four share this process.
+ * It only chooses two members in different zones, and copies no data. The shard's data is in a database.
+ */
 import { Cluster, ownersOf } from 'rollcall'
 
 /** A peer without a zone stays hidden, and so owns no shard. */
@@ -18,7 +21,7 @@ const seeds = [cluster.self.address]
 const peers = [memberIn('east', 'east-2', seeds), memberIn('west', 'west-1', seeds), memberIn('west', 'west-2', seeds)]
 await Promise.all(peers.map((peer) => peer.start()))
 
-async function moveShard(shard: string, owners: readonly { name: string }[]): Promise<void> {
+async function placeShard(shard: string, owners: readonly { name: string }[]): Promise<void> {
   console.log(shard, 'is on', owners.map(({ name }) => name).join(' and '))
   // The example is over, and closing the cluster ends the loop.
   for (const member of [cluster, ...peers]) await member.leave()
@@ -27,5 +30,5 @@ async function moveShard(shard: string, owners: readonly { name: string }[]): Pr
 await cluster.waitFor(3) // or the first member to start would take every shard
 for await (const { members, joined, left } of cluster.settled()) {
   console.log(joined.length, 'joined,', left.length, 'left')
-  await moveShard('orders', ownersOf(members, 'orders', { count: 2, zone: ({ metadata }) => metadata.zone }))
+  await placeShard('orders', ownersOf(members, 'orders', { count: 2, zone: ({ metadata }) => metadata.zone }))
 }

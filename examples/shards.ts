@@ -6,12 +6,17 @@ const others = ['cache-2', 'cache-3'].map((name) => new Cluster({ name, host: '1
 const members = [first, ...others].map((cluster) => {
   const kept = new Map()
   // In each service: every read goes to the key's owner, which may be this member. The owner looks the value up once.
+  // Nothing invalidates an entry, so this suits values that never change.
   const read = async (key = '') => {
     const [owner = cluster.self] = ownersOf(cluster.members(), key)
     return cluster.ask(owner.name, key, { local: true }).catch(() => lookUp(key, cluster.self.name))
   }
   const readOwn = async (key = '') => {
-    if (!kept.has(key)) kept.set(key, await lookUp(key, cluster.self.name))
+    if (!kept.has(key)) {
+      const loading = lookUp(key, cluster.self.name)
+      kept.set(key, loading) // the promise, so that concurrent reads share one lookup
+      loading.catch(() => kept.delete(key))
+    }
     return kept.get(key)
   }
   cluster.on('message', ({ how, data, reply }) => {

@@ -20,7 +20,7 @@ await cluster.setMetadata({ http: 8080 }) // a few bytes that describe this memb
 // #endregion
 
 // #region presence
-await cluster.presence.synced({ timeoutMs: 5000 }) // there is no default timeout
+await cluster.presence.synced({ timeoutMs: 30_000 }) // there is no default timeout
 const entries = cluster.presence.get('online/ada') // prefer this to find(), which scans all entries
 cluster.presence.on('change', ({ member, changed, deleted }) => console.log(member.name, changed, deleted))
 // #endregion

@@ -4,14 +4,31 @@ import { Simulation } from 'rollcall/sim'
 const sim = new Simulation({ seed: 1, members: 3 })
 await sim.runUntil(() => sim.converged())
 const cluster = sim.cluster('m0')
-const cache = new Map([['user:7', 'Ada']])
+const database = { get: async (_key: string) => 'Ada', set: async (_key: string, _value: string) => {} }
 const save = async (order: unknown) => console.log('saved', order)
 const { signal } = new AbortController()
 
 // #region gaps
+const cache = new Map()
 const changes = cluster.topic('changes', { read: String }) // read validates and types each message
 changes.subscribe((key) => cache.delete(key))
 changes.on('gap', () => cache.clear()) // an invalidation may be missing, so any entry may be stale
+setInterval(() => cache.clear(), 60_000).unref() // the TTL
+
+function read(key = '') {
+  if (!cache.has(key)) {
+    const loading = database.get(key)
+    cache.set(key, loading) // the promise, so that an invalidation also covers a load in progress
+    loading.catch(() => cache.delete(key))
+  }
+  return cache.get(key)
+}
+
+async function write(key = '', value = '') {
+  await database.set(key, value)
+  cache.delete(key) // a publisher does not get its own messages
+  await changes.publish(key)
+}
 // #endregion
 
 // #region concurrency
@@ -22,6 +39,8 @@ cluster.topic('orders').subscribe((order) => save(order), {
 })
 // #endregion
 
+await sim.settle(write('user:7', 'Ada'))
+await read('user:7')
 await sim.settle(sim.cluster('m1').topic('orders').publish('order-1'))
 await sim.run(1000)
 sim.crash('m1')

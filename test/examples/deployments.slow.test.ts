@@ -31,13 +31,13 @@ it('the invariant with a deadline holds, without a warning', () => {
 })
 
 it('passes with the correct store', () => {
-  const { status, stdout } = runExample('key-store-test.mjs', { runs: 4 })
+  const { status, stdout } = runExample('sharded-store-test.mjs', { runs: 4 })
   expect(stdout).toContain('# pass 2')
   expect(status).toBe(0)
 })
 
-it('finds the key that a stopping member accepts', () => {
-  const { status, stdout } = runExample('key-store-test.mjs', { runs: 4, shrinkRuns: 0 }, { BUG: '1' })
+it('finds the key that a member leaves with', () => {
+  const { status, stdout } = runExample('sharded-store-test.mjs', { runs: 4, shrinkRuns: 0 }, { BUG: '1' })
   expect(stdout).toMatch(/every acknowledged key is stored: key-\d+ is lost/)
   expect(stdout).toContain('is told to stop, with a grace period of 30 s')
   expect(status).toBe(1)

@@ -1,25 +1,38 @@
-/** Deploys key-store.mjs. Run it with `node --test examples/guide/key-store-test.mjs`, and with `BUG=1` to see it fail. */
+/** Deploys sharded-store.mjs. Run it with `node --test examples/guide/sharded-store-test.mjs`, and with `BUG=1` to see it fail. */
 // #region hand-over
 import 'rollcall/sim/node' // before the service
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ownersOf } from 'rollcall'
 import { checkProperty } from 'rollcall/sim'
-import { keyStore } from './key-store.mjs'
+import { shardedStore } from './sharded-store.mjs'
 
-const acceptsWhileStopping = process.env.BUG === '1'
+const hasBug = process.env.BUG === '1'
+
+function service({ cluster }) {
+  const store = shardedStore(cluster)
+  process.on('SIGTERM', async () => {
+    if (hasBug) void store.handOver()
+    else await store.handOver()
+    await cluster.leave()
+  })
+  return store
+}
 
 test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
   await checkProperty({
     signal,
     faults: ['deploy'],
     rollout: { graceMs: 30_000 },
-    service: ({ cluster }) => keyStore(cluster, { acceptsWhileStopping }),
+    options: () => ({ metadata: { role: 'store' } }),
+    service,
     calls: Array.from({ length: 1000 }, (_, index) => `key-${index}`),
-    call: (store, key) => store.add(key),
+    call: (store, key) => store.put(key, 'saved'),
     finally: {
-      'every acknowledged key is stored': (sim, calls) => {
-        const stored = new Set([...sim.services.values()].flatMap(({ keys }) => [...keys]))
-        for (const { answer: key, error } of calls) assert.ok(error || stored.has(key), `${String(key)} is lost`)
+      'every acknowledged key is stored': async (sim, calls) => {
+        for (const { with: key } of calls.filter(({ error }) => !error)) {
+          assert.equal(await sim.call(sim.running[0], (store) => store.get(key)), 'saved', `${key} is lost`)
+        }
       },
     },
   })
@@ -31,11 +44,10 @@ test('members that list each other agree on the owner', { timeout: 120_000 }, as
   await checkProperty({
     signal,
     faults: ['deploy', 'partition'],
-    service: ({ cluster }) => keyStore(cluster),
     invariants: {
       'one owner on each side': (sim) => {
         if (!sim.converged({ perSide: true })) return
-        const ownerAt = (name) => sim.service(name).ownerOf('key-1')
+        const ownerAt = (name) => ownersOf(sim.cluster(name).members(), 'key-1')[0].name
         for (const host of sim.running) {
           for (const { name } of sim.cluster(host).peers()) assert.equal(ownerAt(name), ownerAt(host))
         }

@@ -1,0 +1,43 @@
+/** Serves sharded-store.mjs over HTTP, and hands its keys over at SIGTERM. */
+// #region server
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { Cluster } from 'rollcall'
+import { shardedStore } from './sharded-store.mjs'
+
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080 } = process.env
+const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
+const options = { name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY }
+const cluster = new Cluster({ ...options, cluster: ROLLCALL_CLUSTER, metadata: { role: 'store' } })
+cluster.on('warning', (warning) => console.warn(warning.message))
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
+const store = shardedStore(cluster)
+
+async function handle(request) {
+  if (request.method === 'PUT') return [(await store.put(request.url, await text(request))) ? 204 : 409]
+  const value = await store.get(request.url)
+  return [value === undefined ? 404 : 200, value]
+}
+
+const server = createServer(async (request, response) => {
+  const [status, body] = await handle(request).catch((error) => [503, error.message])
+  if (!server.listening) response.setHeader('connection', 'close') // or a busy connection blocks the shutdown
+  response.writeHead(status).end(body)
+}).listen(Number(HTTP_PORT), HOST)
+
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
+process.once('SIGTERM', async () => {
+  const lost = await store.handOver()
+  if (lost > 0) console.error(`${lost} keys were not handed over`)
+  await new Promise((resolve) => server.close(resolve))
+  await cluster.leave()
+})
+
+await cluster.start().catch((error) => {
+  if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
+})
+// #endregion
