@@ -1,0 +1,65 @@
+/**
+ * Each row of the table keeps its promise under faults. `ROLLCALL_SEED` sets the first seed.
+ * `ROLLCALL_PATTERN_SCALE=10` plays ten times as many scenarios, which includes a whole harsh search.
+ */
+import { describe, expect, it } from 'vitest'
+import { checkProperty, play, scenarioText } from '../../../sim/index.ts'
+import { FIRST_SEED } from '../../seeds.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
+import { entryFiles } from '../../sim/node/process/programs.ts'
+import { optionsOf } from './pattern.ts'
+import { sweep } from './scenarios.ts'
+import { scenarioOf, TABLE } from './table.ts'
+
+const SCALE = Number(process.env['ROLLCALL_PATTERN_SCALE'] || 1)
+/** So that the rows do not all meet the same scenarios. */
+const SEEDS_PER_ROW = 1000
+
+answersNode()
+const save = entryFiles()
+
+describe.each(Object.entries(TABLE).map(([name, pattern], index) => ({ name, pattern, index })))(
+  '$name',
+  { timeout: 600_000 * SCALE },
+  ({ pattern, index }) => {
+    const seed = FIRST_SEED + index * SEEDS_PER_ROW
+    const { members } = pattern
+    // Entry files and HTTP cost about twice as much.
+    const scaled = (count) => Math.ceil((count * SCALE) / (pattern.program ? 2 : 1))
+
+    /** Fails if the row has judged nothing. */
+    async function judge(search) {
+      let checks = 0
+      await search(optionsOf(pattern, pattern.code, save, () => checks++))
+      expect(checks).toBeGreaterThan(0)
+    }
+
+    const search = (limits) =>
+      judge((options) =>
+        checkProperty({
+          ...options,
+          ...limits,
+          ...(members ? { members } : { membersAtMost: 4 }),
+          seed,
+          shrinkRuns: 10,
+        }),
+      )
+
+    const playAll = (scenarios) =>
+      judge(async (options) => {
+        for (const scenario of scenarios) {
+          const { outcome } = await play(scenario, options)
+          expect(outcome, scenarioText(scenario)).toEqual({ ok: true })
+        }
+      })
+
+    it('passes the scenarios of its mistakes', () =>
+      playAll(Object.values(pattern.mistakes).map((mistake) => scenarioOf(pattern, mistake))))
+
+    it('passes a harsh search', () => search({ faults: 'harsh', runs: scaled(17) }))
+
+    it('passes deployments', () => search({ faults: members ? ['deploy'] : ['deploy', 'add'], runs: scaled(4) }))
+
+    it('passes stalls and partitions of 3 to 7 s', () => playAll(sweep(seed, members ?? 4, scaled(2))))
+  },
+)
