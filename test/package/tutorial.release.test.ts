@@ -77,8 +77,7 @@ describe.runIf(process.platform === 'linux').each([
 
   it('passes its tests, with a short search', async () => {
     const search = join(folder, 'faults.test.ts')
-    const options = needsTsx ? 'runs: 1, workers: 1' : 'runs: 2'
-    writeFileSync(search, readFileSync(search, 'utf8').replace('{ signal })\n', `{ signal, ${options} })\n`))
+    writeFileSync(search, readFileSync(search, 'utf8').replace('{ signal })\n', '{ signal, runs: 2 })\n'))
     expect(await shell(`${runner} --test --test-reporter=tap *.test.ts`)).toContain('# pass 4\n')
   })
 
