@@ -112,6 +112,17 @@ it.each([SHUTDOWN, DEPLOY])('$path exits with 1 if it loses its name after it ha
   expect(new Set(sim.hosts.map((host) => sim.process(host).exitCode))).toEqual(new Set([1, undefined]))
 })
 
+it("The service guide's member logs a failing handler, and runs on", async () => {
+  const entry = save(`import { cluster } from '${pathToFileURL(join(ROOT, 'dist/examples/roles/member.js')).href}'
+    cluster.on('join', () => Promise.reject(new Error('no database')))
+    await cluster.start()`)
+  const env = (NAME) => ({ NAME, ROLLCALL_SEEDS: 'm0', ROLLCALL_KEY: ORDINARY_KEY })
+  await using sim = new Simulation({ seed: 1, members: 2, program: (name) => ({ entry, env: env(name) }) })
+  await sim.run(6370)
+  expect(sim.process('m0').stderr).toContain('a handler failed: Error: no database')
+  expect(sim.cluster('m0').size).toBe(2)
+})
+
 it('A worker of workers.ts leaves and exits when it is disconnected', async () => {
   const entry = save(`import processes from 'node:cluster'
     import { Cluster } from 'rollcall'
