@@ -66,6 +66,10 @@ after the power loss: saved`,
 3 of 3 hosts run
 m0 reaches m1: false`,
   'guide/features': /^1 entry, 2 copies, 1 candidate$/m,
+  'guide/peers': `
+1 connection`,
+  'guide/refresh': `
+the settings are new`,
   'guide/rotation': `
 1 key, encryption mode: require`,
   'guide/subscriptions': `
