@@ -37,10 +37,10 @@ describe.each([false, true])('With thread: %s,', (thread) => {
       expect(peer.member(OWN).metadata).toEqual({ ...ordinaryMetadata(OWN), first: true, second: true })
     })
 
-    it.each(['leave', 'close'])('stays as it is after %s() in the same event', async (end) => {
+    it('stays as it is after leave() in the same event', async () => {
       const { sim, own, peer } = await started()
       const outcomes = []
-      own.on('update', () => own[end]())
+      own.on('update', () => own.leave())
       own.on('update', async () => outcomes.push(own.state, await own.setMetadata({ late: true })))
       sim.vanish(THIRD)
       void peer.setMetadata({ stop: true })
@@ -50,6 +50,18 @@ describe.each([false, true])('With thread: %s,', (thread) => {
         'closed',
         ordinaryMetadata(OWN),
       ])
+    })
+
+    it('may still change when leave() aborts a job', async () => {
+      const { sim, own, peer } = await started()
+      const lease = own.lease('billing', { voters: [OWN] }).on('gain', ({ signal }) => {
+        signal.addEventListener('abort', () => void own.setMetadata({ isLeader: false }))
+        return new Promise(() => {})
+      })
+      await sim.runUntil(() => lease.isHeld)
+      void own.leave({ timeoutMs: 3000 })
+      await sim.run(1234)
+      expect(peer.member(OWN).metadata).toEqual({ isLeader: false })
     })
   })
 

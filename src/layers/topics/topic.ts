@@ -42,6 +42,7 @@ export interface Topic<T = unknown, M = unknown> {
    * within the call. The promise waits only under backpressure, and does not confirm delivery.
    *
    * While start() is under way, up to 16 MiB of messages wait for the socket, once a `keys` function has returned.
+   * A subscriber that is not listed by then gets a `gap` in their place, so await start() if they must arrive.
    *
    * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent. Rejects with `ROLLCALL_STATE` before start(), if it
    * cannot wait or the start fails, after leave(), and for an observer.
