@@ -15,7 +15,7 @@ import { stallTimer } from '../runtime/stall-timer.ts'
 import { reasonOf, withoutKeys } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import { type Address, addressText, type Life, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
-import type { Transport } from '../surroundings.ts'
+import type { Surroundings, Timer, Transport } from '../surroundings.ts'
 import type { Seed } from '../runtime/seeds.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
@@ -82,6 +82,7 @@ function sendFailure(cause: unknown): Finding {
 class Greeter implements AsyncDisposable {
   readonly #to: Address
   readonly #codecs: readonly WireCodec[]
+  readonly #surroundings: Surroundings
   readonly #sender = newSender('check')
   /** Key: nonce. Bound: the datagrams sent. */
   readonly #asked = new Map<string, { readonly guess: number; readonly padded: boolean }>()
@@ -89,15 +90,16 @@ class Greeter implements AsyncDisposable {
   #settle: (outcome: Answer | Finding | undefined) => void = () => {}
   #wantsPadded = false
 
-  constructor(to: Address, codecs: readonly WireCodec[]) {
+  constructor(to: Address, codecs: readonly WireCodec[], surroundings: Surroundings) {
     this.#to = to
     this.#codecs = codecs
+    this.#surroundings = surroundings
   }
 
   /** The answer; a finding if the system reports that nobody can be there; undefined if nothing comes. */
   async greet(forMs: number, { padded = false } = {}): Promise<Answer | Finding | undefined> {
     try {
-      this.#transport ??= await realSurroundings().bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
+      this.#transport ??= await this.#surroundings.bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
         datagram: (_, bytes) => this.#take(bytes),
         trouble: (trouble) => {
           if (trouble.type === 'send-failed') this.#settle(sendFailure(trouble.cause))
@@ -108,16 +110,18 @@ class Greeter implements AsyncDisposable {
     }
     this.#wantsPadded = padded
     let round = 0
+    let again: Timer | undefined
     const ask = (): void => {
+      again = this.#surroundings.timer(ASKED_AGAIN_MS, ask, { unref: false })
       // The options as given are tried alone at first: other guesses make the member warn of this machine.
       for (const guess of round < 2 || padded ? [0] : this.#codecs.keys()) this.#send(guess, padded)
       // A port may refuse once while its process starts.
       if (++round >= 2 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
     }
     return new Promise((resolve) => {
-      const [again, over] = [setInterval(ask, ASKED_AGAIN_MS), stallTimer(realSurroundings(), forMs, () => this.#settle(undefined), { unref: false })]
+      const over = stallTimer(this.#surroundings, forMs, () => this.#settle(undefined), { unref: false })
       this.#settle = (outcome) => {
-        clearInterval(again)
+        again?.cancel()
         over.cancel()
         resolve(outcome)
       }
@@ -151,11 +155,10 @@ class Greeter implements AsyncDisposable {
   }
 }
 
-async function examine(address: Address, shared: Shared, patienceMs: number): Promise<Examined> {
-  const surroundings = realSurroundings()
+async function examine(address: Address, shared: Shared, patienceMs: number, surroundings: Surroundings): Promise<Examined> {
   const tried = guesses(shared)
   const rings = tried.map((guess) => newRing(resolveOptions({ ...(guess.cluster !== undefined && { cluster: guess.cluster }), ...(guess.keys !== undefined && { keys: guess.keys }) }), surroundings))
-  await using greeter = new Greeter(address, rings.map((ring, index) => new WireCodec({ cluster: tried[index]?.cluster ?? 'default', ring })))
+  await using greeter = new Greeter(address, rings.map((ring, index) => new WireCodec({ cluster: tried[index]?.cluster ?? 'default', ring })), surroundings)
   const answer = await greeter.greet(patienceMs)
   if (answer === undefined) {
     const own = sharedText(shared.cluster ?? 'default', rings[0]?.fingerprints ?? [])
@@ -182,8 +185,8 @@ async function examine(address: Address, shared: Shared, patienceMs: number): Pr
 }
 
 /** A name may also have addresses of a family that the cluster does not use. That is no fault if the other family replies. */
-async function examineName(addresses: readonly Address[], shared: Shared, patienceMs: number): Promise<ReadonlyMap<Address, Examined>> {
-  const found = new Map(await Promise.all(addresses.map(async (address) => [address, await examine(address, shared, patienceMs)] as const)))
+async function examineName(addresses: readonly Address[], shared: Shared, patienceMs: number, surroundings: Surroundings): Promise<ReadonlyMap<Address, Examined>> {
+  const found = new Map(await Promise.all(addresses.map(async (address) => [address, await examine(address, shared, patienceMs, surroundings)] as const)))
   const replying = addresses.filter((address) => found.get(address)?.findings[0]?.state === 'good')
   const [family, another] = new Set(replying.map(({ host }) => familyOf(host)))
   if (family === undefined || another !== undefined) return found
@@ -202,11 +205,11 @@ function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
   }
 }
 
-function aboutMembers(observer: Cluster, found: Partitions): readonly Finding[] {
+function aboutMembers(observer: Cluster, found: Partitions, nowMs: number): readonly Finding[] {
   const members = observer.members()
   const size = members.length + omittedBy(observer, found).length
   const isWhole = found.sides.length === 0 && found.unreached.length === 0
-  const ahead = members.filter(({ startedAtMs }) => startedAtMs - Date.now() > CLOCKS_AGREE_MS)
+  const ahead = members.filter(({ startedAtMs }) => startedAtMs - nowMs > CLOCKS_AGREE_MS)
   const [first] = members
   // From outside, the first member of a cluster and one whose seeds are down look the same.
   const alone = first === undefined || size > 1 ? '' : `: ${escaped(first.name)} at ${first.address}`
@@ -264,7 +267,7 @@ export const check: Command = command({
   operands: SEEDS,
   table: ARGUMENTS,
 }, async (values, console, operands) => {
-  const { output } = console
+  const { output, surroundings = realSurroundings() } = console
   const [seeds, shared, patienceMs] = [seedsOf(operands, values.discover), sharedOf(values, console.errors), values.patience ?? PATIENCE_MS]
   const all: { readonly at: string; readonly findings: readonly Finding[] }[] = []
   const tell = (at: string, findings: readonly Finding[]): void => {
@@ -279,13 +282,13 @@ export const check: Command = command({
     await observer?.close()
   }
   // A split is printed first, but surveyed meanwhile, so that a silent seed is waited for only once.
-  const surveyed = fetchPartitions(targets, shared, patienceMs).then((found) => {
+  const surveyed = fetchPartitions(targets, shared, patienceMs, surroundings).then((found) => {
     printWrapped(values.json ? console.errors : output, splitLines(found.sides))
     return found
   })
   const examineSeed = async (seed: Seed) => {
-    const addresses = await addressesOf(seed)
-    return typeof addresses === 'string' ? addresses : examineName(addresses, shared, patienceMs)
+    const addresses = await addressesOf(seed, surroundings)
+    return typeof addresses === 'string' ? addresses : examineName(addresses, shared, patienceMs, surroundings)
   }
   const responders: Responder[] = []
   for (const seed of targets) {
@@ -304,9 +307,9 @@ export const check: Command = command({
   if (isReached) {
     const { cluster, keys } = resolveOptions(shared)
     // This comes first, because an observer can lead separate groups to each other.
-    const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
+    const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs, surroundings })
     const observer = await observing(values, seeds, shared, console)
-    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer, found)), ...aboutSides(found.sides), ...aboutLinks(found.brokenLinks), ...aboutUnreached(found.unreached), ...unlisted.map(aboutUnlisted)])
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer, found, surroundings.wallClock())), ...aboutSides(found.sides), ...aboutLinks(found.brokenLinks), ...aboutUnreached(found.unreached), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }
   if (values.json) print(output, [jsonText(all)])

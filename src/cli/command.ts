@@ -8,6 +8,7 @@ import { nearest, number, problemsOf } from '../checks.ts'
 import { withoutJoinedKeys, withoutWholeKeys, withShortLines } from '../errors.ts'
 import { causeText } from '../thrown.ts'
 import { parseDuration } from '../input/duration.ts'
+import type { Surroundings } from '../surroundings.ts'
 import type { Output } from './text.ts'
 
 export type Status = 'passed' | 'safety' | 'unreached' | 'usage' | 'liveness' | 'crash' | 'unproven' | 'hash' | 'interrupted'
@@ -35,6 +36,8 @@ export interface Console {
   readonly now: () => number
   /** From this call on, the first SIGINT aborts the signal instead of ending the process; a second one ends it. */
   readonly interruption: () => AbortSignal
+  /** The network and the clocks of `check`, `members`, `history` and `why`. Default: the real ones. */
+  readonly surroundings?: Surroundings
 }
 
 export interface Argument {

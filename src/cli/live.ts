@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { escaped } from '../characters.ts'
 import type { DepartedMember, Member } from '../client/member.ts'
+import { realSurroundings } from '../net/surroundings.ts'
 import { cut } from './cells.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
@@ -31,10 +32,11 @@ export const members: Command = command({
   operands: SEEDS,
   table: ARGUMENTS,
 }, async (values, console, operands) => {
+  const { surroundings = realSurroundings() } = console
   const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values, console.errors)]
   const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides, brokenLinks, unreached, omitted } = await fetchRemovals(cluster, seeds, shared)
+  const { removals, sides, brokenLinks, unreached, omitted } = await fetchRemovals(cluster, seeds, shared, surroundings)
   printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks), ...unreachedLines(unreached), ...omittedLines(omitted)])
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.
@@ -43,7 +45,7 @@ export const members: Command = command({
   const listed = all.map(({ returns: _, ...member }) => member)
   if (values.json) print(console.output, [jsonText({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals, sides, brokenLinks, unreached })])
   else {
-    const up = ({ startedAtMs }: Member): string => duration(Math.max(0, Date.now() - startedAtMs))
+    const up = ({ startedAtMs }: Member): string => duration(Math.max(0, surroundings.wallClock() - startedAtMs))
     const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member, unreached), up(member)])])
     const width = widthOf(console.output)
     const full = rows.map((row, index) => `${row}  ${index === 0 ? 'metadata' : metadataText(all[index - 1] as Member)}`.trimEnd())

@@ -3,15 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { bindSocket } from '../net/socket.ts'
 import { familyOf } from '../runtime/own-address.ts'
 import type { Seed } from '../runtime/seeds.ts'
+import type { Surroundings } from '../surroundings.ts'
 import { addressesOf } from './targets.ts'
 
 /** A name that hangs must not hold up the other seeds. */
 const LOOKUP_WAIT_MS = 1000
 
 /** Undefined for the default, IPv4. */
-export async function observerHost(seeds: readonly Seed[]): Promise<'::' | undefined> {
+export async function observerHost(seeds: readonly Seed[], resolver?: Surroundings): Promise<'::' | undefined> {
   const overdue = sleep(LOOKUP_WAIT_MS, 'overdue', { ref: false })
-  const answers = await Promise.all(seeds.map((seed) => Promise.race([addressesOf(seed), overdue])))
+  const answers = await Promise.all(seeds.map((seed) => Promise.race([addressesOf(seed, resolver), overdue])))
   const hosts = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer.map(({ host }) => host)))
   if (hosts.length > 0 && hosts.every((host) => familyOf(host) === 'IPv6')) return '::'
   // A member behind a name with both families, such as localhost, may listen on either.

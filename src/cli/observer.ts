@@ -81,14 +81,14 @@ export function silenceAdvice(shared: Shared): string {
 }
 
 /** An observer that has the list; undefined if nobody gave one. Its warnings go to `errors`. */
-export async function observing(values: ObserverValues, seeds: readonly string[], shared: Shared, { errors }: Pick<Console, 'errors'>): Promise<Cluster | undefined> {
+export async function observing(values: ObserverValues, seeds: readonly string[], shared: Shared, { errors, surroundings = realSurroundings() }: Pick<Console, 'errors' | 'surroundings'>): Promise<Cluster | undefined> {
   const discover = values.discover as DiscoverScope | undefined
   blaming(`--discover ${discover}`, () => resolveOptions({ discover, ...shared }))
   blaming(withoutKeys(seeds.join(' ')), () => resolveOptions({ seeds }))
   const parsed = seeds.map(seedOf)
   // Discovery uses IPv4.
-  const host = discover?.trim() ? undefined : await observerHost(parsed)
-  const cluster = new Cluster({ observe: true, host, port: 0, seeds, discover, ...shared }, { ...realSurroundings(), isCommand: true })
+  const host = discover?.trim() ? undefined : await observerHost(parsed, surroundings)
+  const cluster = new Cluster({ observe: true, host, port: 0, seeds, discover, ...shared }, { ...surroundings, isCommand: true })
   const report = (warning: RollcallError): void => {
     if (!isAboutUnusedFamily(warning, cluster.members(), parsed)) print(errors, wrapped(warning.message, widthOf(errors), 2))
   }

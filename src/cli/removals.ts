@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { resolveOptions } from '../cluster/options.ts'
 import type { IncidentCause } from '../layers/history/incident.ts'
 import { realSurroundings } from '../net/surroundings.ts'
+import type { Surroundings } from '../surroundings.ts'
 import type { Shared } from './observer.ts'
 import { BRIEF_GRACE_MS, BRIEF_LINK_WITNESSES, resolveAll } from './survey/fetch.ts'
 import { omittedBy } from './survey/unreached.ts'
@@ -38,9 +39,9 @@ interface Recent {
   readonly omitted: readonly string[]
 }
 
-export async function fetchRemovals(observer: Cluster, given: readonly string[], shared: Shared): Promise<Recent> {
+export async function fetchRemovals(observer: Cluster, given: readonly string[], shared: Shared, surroundings: Surroundings = realSurroundings()): Promise<Recent> {
   const { cluster, keys } = resolveOptions(shared)
-  const seeds = await resolveAll(given.map(seedOf))
+  const seeds = await resolveAll(given.map(seedOf), surroundings)
   const hasReplied = (name: string): number => Number(observer.rtt(name) !== undefined)
   const asked = observer
     .members()
@@ -49,7 +50,7 @@ export async function fetchRemovals(observer: Cluster, given: readonly string[],
     .map(({ host, port }) => ({ host, port }))
   const slowestMs = Math.max(0, ...observer.members().map(({ name }) => observer.rtt(name)?.smoothedMs ?? 0))
   const graceMs = BRIEF_GRACE_MS + 2 * slowestMs
-  const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs, surroundings: realSurroundings() }
+  const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs, surroundings }
   const found = await survey([...asked.map((address) => [address]), ...seeds], {
     ...options,
     linkWitnesses: BRIEF_LINK_WITNESSES,

@@ -1,7 +1,7 @@
 /** Finds members that reply, but that no other member lists. Only their peers can tell: every member lists itself. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { saysLiving } from '../protocol/members/precedence.ts'
 import type { Address, Claim, Life } from '../protocol/types.ts'
+import type { Surroundings } from '../surroundings.ts'
 import type { ListOptions } from './survey/list-request.ts'
 import { ListSurvey, STRAGGLER_MS } from './survey/lists.ts'
 import { listsAsLiving, type MemberList } from './survey/sides.ts'
@@ -27,10 +27,10 @@ const PEERS_ASKED = 3
 const RECHECK_MS = 1000
 
 /** A member is not reported if there is nobody to ask about it, as with the first of a cluster. */
-export async function unlistedAmong(responders: readonly Responder[], options: ListOptions): Promise<Unlisted[]> {
+export async function unlistedAmong(responders: readonly Responder[], options: ListOptions & { readonly surroundings: Surroundings }): Promise<Unlisted[]> {
   const distinct = [...new Map(responders.map((responder) => [responder.sender.instance, responder])).values()]
   if ((await findUnlisted(distinct, options)).length === 0) return []
-  await sleep(RECHECK_MS)
+  await new Promise<void>((resolve) => options.surroundings.timer(RECHECK_MS, resolve, { unref: false }))
   return findUnlisted(distinct, options)
 }
 

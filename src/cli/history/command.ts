@@ -1,4 +1,5 @@
 /** The command `history`. */
+import { realSurroundings } from '../../net/surroundings.ts'
 import { type Command, command } from '../command.ts'
 import { ARGUMENTS, SEEDS } from '../observer.ts'
 import { fetchSurvey } from '../survey/fetch.ts'
@@ -16,14 +17,14 @@ export const history: Command = command(
     operands: SEEDS,
     table: ARGUMENTS,
   },
-  async (values, { output, errors }, seeds) => {
-    const survey = await fetchSurvey(values, seeds, errors)
+  async (values, { output, errors, surroundings = realSurroundings() }, seeds) => {
+    const survey = await fetchSurvey(values, seeds, errors, surroundings)
     if (survey === undefined) return 'unreached'
     const { accounts, sides, brokenLinks } = survey
     const found = entriesOf(survey)
     if (values.json) {
       printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
-      const entries = found.map((entry) => reportedEntry(entry, Date.now()))
+      const entries = found.map((entry) => reportedEntry(entry, surroundings.wallClock()))
       print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), sides, brokenLinks })])
     } else print(output, historyLines(found, survey, output.isTTY === true ? widthOf(output) : Infinity))
     return accounts.length > 0 ? 'passed' : 'unreached'

@@ -2,9 +2,9 @@
 import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { withoutKeys } from '../../errors.ts'
-import { realSurroundings } from '../../net/surroundings.ts'
 import type { Claim } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
+import type { Surroundings } from '../../surroundings.ts'
 import { blaming } from '../command.ts'
 import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf, silenceAdvice } from '../observer.ts'
 import { addressesOf, reportNetDenial, seedOf } from '../targets.ts'
@@ -28,8 +28,9 @@ export async function fetchSurvey(
   values: ObserverValues,
   operands: readonly string[],
   errors: Output,
+  surroundings: Surroundings,
 ): Promise<Survey | undefined> {
-  return (await prepareSurvey(values, operands, errors))?.()
+  return (await prepareSurvey(values, operands, errors, surroundings))?.()
 }
 
 /** Finds the seeds once, for any number of surveys like {@link fetchSurvey}. Undefined if Node denies the network. */
@@ -37,6 +38,7 @@ export async function prepareSurvey(
   values: ObserverValues,
   operands: readonly string[],
   errors: Output,
+  surroundings: Surroundings,
 ): Promise<((subject?: Subject) => Promise<Survey | undefined>) | undefined> {
   const report = (text: string): void => printWrapped(errors, [escaped(text)])
   const given = seedsOf(operands, values.discover).map(seedOf)
@@ -47,9 +49,9 @@ export async function prepareSurvey(
   if (reportNetDenial(errors)) return undefined
   const patienceMs = values.patience ?? PATIENCE_MS
   const discovered = discover === undefined ? [] : await discoveredSeeds(discover, shared, patienceMs)
-  const seeds = await resolveAll([...given, ...discovered], report)
+  const seeds = await resolveAll([...given, ...discovered], surroundings, report)
   return async (subject) => {
-    const found = await survey(seeds, { cluster, keys, patienceMs, surroundings: realSurroundings() }, subject)
+    const found = await survey(seeds, { cluster, keys, patienceMs, surroundings }, subject)
     if (found.listed.length > 0) return found
     report(
       `No seed has replied. Give a healthy member as a seed, and check the firewalls on the way to it. ${silenceAdvice(shared)}`,
@@ -65,13 +67,12 @@ export interface Partitions {
   readonly elsewhere: Survey['elsewhere']
 }
 
-export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Partitions> {
+export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number, surroundings: Surroundings): Promise<Partitions> {
   const { cluster, keys } = resolveOptions(shared)
-  const lists = new ListSurvey({ cluster, keys, patienceMs: Math.min(patienceMs, STRAGGLER_MS), onlyActiveKey: true })
-  const ofSeeds = await lists.askSeeds((await resolveAll(seeds)).flat(), BRIEF_GRACE_MS)
+  const lists = new ListSurvey({ cluster, keys, patienceMs: Math.min(patienceMs, STRAGGLER_MS), onlyActiveKey: true, surroundings })
+  const ofSeeds = await lists.askSeeds((await resolveAll(seeds, surroundings)).flat(), BRIEF_GRACE_MS)
   const isSeed = ({ name }: Claim): number => Number(ofSeeds.some(({ owner }) => owner.name === name))
   const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
-  const surroundings = realSurroundings()
   const options = { cluster, keys, surroundings, patienceMs: BRIEF_GRACE_MS, linkWitnesses: BRIEF_LINK_WITNESSES }
   const [{ requests, hasSilentMember }] = await Promise.all([
     askForLinks(witnesses, options),
@@ -85,10 +86,10 @@ export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, pa
 }
 
 /** `report` is told of each seed that has no address. */
-export async function resolveAll(seeds: readonly Seed[], report?: (problem: string) => void): Promise<SeedAddresses> {
+export async function resolveAll(seeds: readonly Seed[], resolver: Surroundings, report?: (problem: string) => void): Promise<SeedAddresses> {
   return Promise.all(
     seeds.map(async (seed) => {
-      const addresses = await addressesOf(seed)
+      const addresses = await addressesOf(seed, resolver)
       if (typeof addresses !== 'string') return addresses
       report?.(`${withoutKeys(seed.text)}: ${addresses}`)
       return []

@@ -1,6 +1,7 @@
 /** The command `why`. */
 import { escaped } from '../../characters.ts'
 import { withoutWholeKeys } from '../../errors.ts'
+import { realSurroundings } from '../../net/surroundings.ts'
 import { type Command, command, UsageError } from '../command.ts'
 import { ARGUMENTS, SEEDS } from '../observer.ts'
 import { prepareSurvey } from '../survey/fetch.ts'
@@ -21,9 +22,9 @@ export const why: Command = command(
     },
     table: ARGUMENTS,
   },
-  async (values, { output, errors }, [first, ...seeds]) => {
+  async (values, { output, errors, surroundings = realSurroundings() }, [first, ...seeds]) => {
     const asked = subjectOf(first)
-    const surveyOf = await prepareSurvey(values, seeds, errors)
+    const surveyOf = await prepareSurvey(values, seeds, errors, surroundings)
     const inquiry = surveyOf && (await inquire(asked, surveyOf))
     if (inquiry === undefined) return 'unreached'
     const { subject, survey, verdict: found } = inquiry
@@ -31,7 +32,7 @@ export const why: Command = command(
     if (values.json) {
       const { accounts, sides, brokenLinks } = survey
       const { cause, fits, isUnknown, partialPartition } = found
-      const incidents = reportedIncidents(found, Date.now())
+      const incidents = reportedIncidents(found, surroundings.wallClock())
       const matches = suffixMatches(survey, found)
       const candidates = matches.length > 1 ? matches : undefined
       printWrapped(errors, [...notice, ...splitLines(sides ?? []), ...surveyLines(survey)])
