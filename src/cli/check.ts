@@ -23,10 +23,11 @@ import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
 import { fetchPartitions, type Partitions } from './survey/fetch.ts'
 import { type BrokenLink, LINK_REMEDY, linkTexts } from './survey/links.ts'
+import { STRAGGLER_MS } from './survey/lists.ts'
 import { omittedBy, REACH_REMEDY, unreachedTexts } from './survey/unreached.ts'
 import { type Sides, sidesText, splitLines, type Unreached } from './survey/sides.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
-import { counted, duration, grouped, jsonText, print, printWrapped, widthOf, wrapped } from './text.ts'
+import { counted, duration, grouped, jsonText, namesText, print, printWrapped, widthOf, wrapped } from './text.ts'
 import { type Responder, type Unlisted, unlistedAmong } from './unlisted.ts'
 
 interface Finding {
@@ -41,17 +42,19 @@ interface Finding {
 const ASKED_AGAIN_MS = 250
 /** How often a member that has answered is asked whether long datagrams pass: at 20 % loss each way, one time in 2,700 all are lost. */
 const ASKED_LONG = 8
+/** A guess makes a member with the given options warn, so it waits until loss cannot explain the silence. */
+const GUESSED_AFTER_MS = { withoutKeys: 2500, defaultCluster: STRAGGLER_MS }
 /** A clock that is ahead by less has no effect on anything. */
 const CLOCKS_AGREE_MS = 60_000
 
 /** The options as given, and where they may be wrong: without keys, or in the cluster that has no name of its own. */
-function guesses({ cluster, keys }: Shared): readonly (Shared & { readonly wrong?: string; readonly todo?: string })[] {
+function guesses({ cluster, keys }: Shared): readonly (Shared & { readonly afterMs: number; readonly wrong?: string; readonly todo?: string })[] {
   const named = cluster === undefined ? {} : { cluster }
   const sealed = keys === undefined ? {} : { keys }
   return [
-    { ...named, ...sealed },
-    ...(keys === undefined ? [] : [{ ...named, wrong: 'its members have no keys, but a key was given', todo: 'omit the key, or configure it on every member' }]),
-    ...(cluster === undefined ? [] : [{ ...sealed, wrong: `its members are not in the cluster ${JSON.stringify(cluster)}; they use the default cluster name`, todo: 'omit --cluster and unset ROLLCALL_CLUSTER, or correct the address' }]),
+    { ...named, ...sealed, afterMs: 0 },
+    ...(keys === undefined ? [] : [{ ...named, afterMs: GUESSED_AFTER_MS.withoutKeys, wrong: 'its members have no keys, but a key was given', todo: 'omit the key, or configure it on every member' }]),
+    ...(cluster === undefined ? [] : [{ ...sealed, afterMs: GUESSED_AFTER_MS.defaultCluster, wrong: `its members are not in the cluster ${JSON.stringify(cluster)}; they use the default cluster name`, todo: 'omit --cluster and unset ROLLCALL_CLUSTER, or correct the address' }]),
   ]
 }
 
@@ -96,8 +99,16 @@ class Greeter implements AsyncDisposable {
     this.#surroundings = surroundings
   }
 
-  /** The answer; a finding if the system reports that nobody can be there; undefined if nothing comes. */
-  async greet(forMs: number, { padded = false } = {}): Promise<Answer | Finding | undefined> {
+  /** Whether it has sent anything but the options as given. */
+  get hasGuessed(): boolean {
+    return [...this.#asked.values()].some(({ guess }) => guess > 0)
+  }
+
+  /**
+   * The answer; a finding if the system reports that nobody can be there; undefined if nothing comes. `guessesAfterMs` says when
+   * each codec is first used, which is at the latest after half of the time.
+   */
+  async greet(forMs: number, { padded = false, guessesAfterMs = [0] } = {}): Promise<Answer | Finding | undefined> {
     try {
       this.#transport ??= await this.#surroundings.bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
         datagram: (_, bytes) => this.#take(bytes),
@@ -109,14 +120,15 @@ class Greeter implements AsyncDisposable {
       return sendFailure(cause)
     }
     this.#wantsPadded = padded
+    const latestGuessMs = Math.max(ASKED_AGAIN_MS, forMs / 2)
     let round = 0
     let again: Timer | undefined
     const ask = (): void => {
       again = this.#surroundings.timer(ASKED_AGAIN_MS, ask, { unref: false })
-      // The options as given are tried alone at first: other guesses make the member warn of this machine.
-      for (const guess of round < 2 || padded ? [0] : this.#codecs.keys()) this.#send(guess, padded)
-      // A port may refuse once while its process starts.
-      if (++round >= 2 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
+      const waitedMs = round++ * ASKED_AGAIN_MS
+      // A port may refuse once while its process starts. This hello goes first, since a host sends only a few ICMP errors at once.
+      if (waitedMs > 0 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
+      for (const [guess, afterMs] of guessesAfterMs.entries()) if (waitedMs >= Math.min(afterMs, latestGuessMs)) this.#send(guess, padded)
     }
     return new Promise((resolve) => {
       const over = stallTimer(this.#surroundings, forMs, () => this.#settle(undefined), { unref: false })
@@ -159,17 +171,17 @@ async function examine(address: Address, shared: Shared, patienceMs: number, sur
   const tried = guesses(shared)
   const rings = tried.map((guess) => newRing(resolveOptions({ ...(guess.cluster !== undefined && { cluster: guess.cluster }), ...(guess.keys !== undefined && { keys: guess.keys }) }), surroundings))
   await using greeter = new Greeter(address, rings.map((ring, index) => new WireCodec({ cluster: tried[index]?.cluster ?? 'default', ring })), surroundings)
-  const answer = await greeter.greet(patienceMs)
+  const answer = await greeter.greet(patienceMs, { guessesAfterMs: tried.map(({ afterMs }) => afterMs) })
   if (answer === undefined) {
     const own = sharedText(shared.cluster ?? 'default', rings[0]?.fingerprints ?? [])
     const quiet = surroundings.isWindows === true ? 'Windows and some firewalls' : 'some firewalls'
     return { findings: [{
       about: 'port', state: 'wrong', says: `no reply within ${duration(patienceMs)}`,
-      todo: `${SHARED_FLAGS_REMEDY} (here: ${own}). Check that a member runs there, since ${quiet} do not report a closed port. If all that is right, UDP is blocked in one direction, the member is stalled, or its allow option excludes this machine${tried.length > 1 ? OWN_WARNINGS : ''}`,
+      todo: `${SHARED_FLAGS_REMEDY} (here: ${own}). Check that a member runs there, since ${quiet} do not report a closed port. If all that is right, UDP is blocked in one direction, the member is stalled, or its allow option excludes this machine${greeter.hasGuessed ? OWN_WARNINGS : ''}`,
     }] }
   }
   if (!('guess' in answer)) return { findings: [answer] }
-  const findings: Finding[] = [{ about: 'port', state: 'good', says: 'a member replied' }]
+  const findings: Finding[] = [{ about: 'port', state: 'good', says: `a member replied${answer.guess === 0 && greeter.hasGuessed ? OWN_WARNINGS : ''}` }]
   const { wrong, todo } = tried[answer.guess] ?? {}
   if (wrong !== undefined) return { findings: [...findings, { about: 'cluster and keys', state: 'wrong', says: wrong, ...(todo !== undefined && { todo }) }] }
   findings.push({ about: 'cluster and keys', state: 'good', says: `the cluster name matches${shared.keys === undefined ? ', and no key is needed' : ', and so does the key'}` })
@@ -205,16 +217,19 @@ function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
   }
 }
 
-function aboutMembers(observer: Cluster, found: Partitions, nowMs: number): readonly Finding[] {
+function aboutMembers(observer: Cluster, found: Partitions, responders: readonly Responder[], nowMs: number): readonly Finding[] {
   const members = observer.members()
   const size = members.length + omittedBy(observer, found).length
   const isWhole = found.sides.length === 0 && found.unreached.length === 0
+  const isConfirmed = found.unconfirmed.length === 0 && responders.every(({ sender }) => found.compared.includes(sender.instance))
+  const silent = found.unconfirmed.flatMap(({ claim, hasReplied }) => (hasReplied ? [] : claim.name))
+  const doubt = silent.length === 0 ? '' : `; no reply from ${escaped(namesText(silent))}, which the cluster has removed`
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - nowMs > CLOCKS_AGREE_MS)
   const [first] = members
   // From outside, the first member of a cluster and one whose seeds are down look the same.
   const alone = first === undefined || size > 1 ? '' : `: ${escaped(first.name)} at ${first.address}`
   return [
-    { about: 'list', state: 'good', says: `received ${isWhole ? 'the full' : 'a'} list of ${counted(size, 'member')}${alone}` },
+    { about: 'list', state: 'good', says: `received ${isWhole && isConfirmed ? 'the full' : 'a'} list of ${counted(size, 'member')}${alone}${doubt}` },
     ahead.length === 0 ? { about: 'clocks', state: 'good', says: 'by this machine’s clock, all members started in the past' } : {
       about: 'clocks', state: 'wrong', says: `by this machine’s clock, ${ahead.map(({ name }) => name).join(', ')} started in the future`, todo: 'synchronise the clocks, for example with NTP',
     },
@@ -225,6 +240,13 @@ function aboutMembers(observer: Cluster, found: Partitions, nowMs: number): read
 function aboutSides(sides: Sides): readonly Finding[] {
   if (sides.length === 0) return []
   return [{ about: 'list', state: 'note', says: `the cluster is split: ${escaped(sidesText(sides))}`, todo: 'check that UDP passes between the sides, that they have the same keys, and that each member advertises an address that all can reach' }]
+}
+
+/** Only a note, as for a split. A removed member that is silent gets none, since that is normal after the loss of a host. */
+function aboutUnconfirmed(unconfirmed: Partitions['unconfirmed']): readonly Finding[] {
+  const places = unconfirmed.flatMap(({ claim, hasReplied }) => (hasReplied ? `${claim.name} (${addressText(claim.address)})` : []))
+  if (places.length === 0) return []
+  return [{ about: 'list', state: 'note', says: `the cluster may be split: it has removed ${escaped(namesText(places))}, where a member still replies but its list does not arrive`, todo: 'run this command with that address as the seed' }]
 }
 
 /** Only a note, as for a split. */
@@ -281,7 +303,7 @@ export const check: Command = command({
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
     await observer?.close()
   }
-  // A split is printed first, but surveyed meanwhile, so that a silent seed is waited for only once.
+  // A split is printed first, but surveyed meanwhile, so that silent seeds are waited for only once.
   const surveyed = fetchPartitions(targets, shared, patienceMs, surroundings).then((found) => {
     printWrapped(values.json ? console.errors : output, splitLines(found.sides))
     return found
@@ -291,9 +313,9 @@ export const check: Command = command({
     return typeof addresses === 'string' ? addresses : examineName(addresses, shared, patienceMs, surroundings)
   }
   const responders: Responder[] = []
-  for (const seed of targets) {
+  for (const [seed, examining] of targets.map((target) => [target, examineSeed(target)] as const)) {
     const text = withoutKeys(seed.text)
-    const [examined] = await Promise.all([examineSeed(seed), surveyed])
+    const [examined] = await Promise.all([examining, surveyed])
     if (typeof examined === 'string') tell(text, [{ about: 'port', state: 'wrong', says: examined, todo: seed.mistake?.remedy ?? (isNetDenial(examined) ? ALLOW_NET : 'correct the name, or use an IP address') }])
     else {
       for (const [address, { findings, responder }] of examined) {
@@ -307,9 +329,9 @@ export const check: Command = command({
   if (isReached) {
     const { cluster, keys } = resolveOptions(shared)
     // This comes first, because an observer can lead separate groups to each other.
-    const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs, surroundings })
+    const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs, surroundings, onlyActiveKey: true })
     const observer = await observing(values, seeds, shared, console)
-    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer, found, surroundings.wallClock())), ...aboutSides(found.sides), ...aboutLinks(found.brokenLinks), ...aboutUnreached(found.unreached), ...unlisted.map(aboutUnlisted)])
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer, found, responders, surroundings.wallClock())), ...aboutSides(found.sides), ...aboutUnconfirmed(found.unconfirmed), ...aboutLinks(found.brokenLinks), ...aboutUnreached(found.unreached), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }
   if (values.json) print(output, [jsonText(all)])

@@ -39,7 +39,12 @@ interface Recent {
   readonly omitted: readonly string[]
 }
 
-export async function fetchRemovals(observer: Cluster, given: readonly string[], shared: Shared, surroundings: Surroundings = realSurroundings()): Promise<Recent> {
+export async function fetchRemovals(
+  observer: Cluster,
+  given: readonly string[],
+  shared: Shared,
+  surroundings: Surroundings = realSurroundings(),
+): Promise<Recent> {
   const { cluster, keys } = resolveOptions(shared)
   const seeds = await resolveAll(given.map(seedOf), surroundings)
   const hasReplied = (name: string): number => Number(observer.rtt(name) !== undefined)
@@ -48,9 +53,7 @@ export async function fetchRemovals(observer: Cluster, given: readonly string[],
     .toSorted((one, other) => hasReplied(other.name) - hasReplied(one.name) || one.startedAtMs - other.startedAtMs)
     .slice(0, FIRST_ASKED)
     .map(({ host, port }) => ({ host, port }))
-  const slowestMs = Math.max(0, ...observer.members().map(({ name }) => observer.rtt(name)?.smoothedMs ?? 0))
-  const graceMs = BRIEF_GRACE_MS + 2 * slowestMs
-  const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs, surroundings }
+  const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs: BRIEF_GRACE_MS, surroundings }
   const found = await survey([...asked.map((address) => [address]), ...seeds], {
     ...options,
     linkWitnesses: BRIEF_LINK_WITNESSES,

@@ -27,7 +27,10 @@ const PEERS_ASKED = 3
 const RECHECK_MS = 1000
 
 /** A member is not reported if there is nobody to ask about it, as with the first of a cluster. */
-export async function unlistedAmong(responders: readonly Responder[], options: ListOptions & { readonly surroundings: Surroundings }): Promise<Unlisted[]> {
+export async function unlistedAmong(
+  responders: readonly Responder[],
+  options: ListOptions & { readonly surroundings: Surroundings },
+): Promise<Unlisted[]> {
   const distinct = [...new Map(responders.map((responder) => [responder.sender.instance, responder])).values()]
   if ((await findUnlisted(distinct, options)).length === 0) return []
   await new Promise<void>((resolve) => options.surroundings.timer(RECHECK_MS, resolve, { unref: false }))
@@ -46,12 +49,18 @@ async function judge(own: MemberList, all: readonly MemberList[], options: ListO
   const lists = all.filter((list) => list !== own)
   if (lists.some(listsIt)) return undefined
 
-  // Failed peers come last in a list. They are asked too, since a member that is cut off has removed everybody.
   const peers = own.claims.filter((peer) => peer !== claim)
-  const unasked = peers.filter(({ name }) => !lists.some(({ owner }) => owner.name === name)).slice(0, PEERS_ASKED)
+  const isAlone = !peers.some(saysLiving)
+  // A member that is cut off has removed everybody, so only its former peers can be asked.
+  const candidates = isAlone ? peers : peers.filter(saysLiving)
+  const unasked = candidates.filter(({ name }) => !lists.some(({ owner }) => owner.name === name)).slice(0, PEERS_ASKED)
   lists.push(...(await download(unasked, { ...options, patienceMs: Math.min(options.patienceMs, STRAGGLER_MS) })))
   if (lists.length === 0 || lists.some(listsIt)) return undefined
-  return { claim, witnesses: lists.map(({ owner }) => owner.name), isAlone: !peers.some(saysLiving) }
+  // The other side of a split never lists it. That says nothing about its own side, which has not replied.
+  const isRemoved = ({ owner }: MemberList): boolean =>
+    peers.some((peer) => peer.instance === owner.instance && !saysLiving(peer))
+  if (!isAlone && lists.every(isRemoved)) return undefined
+  return { claim, witnesses: lists.map(({ owner }) => owner.name), isAlone }
 }
 
 function download(members: readonly Pick<Claim, 'address'>[], options: ListOptions): Promise<readonly MemberList[]> {

@@ -3,7 +3,7 @@ import type { Address } from '../../protocol/types.ts'
 import { stallTimer } from '../../runtime/stall-timer.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 
-type TimerName = 'retry' | 'timeout' | 'shortened'
+type TimerName = 'retry' | 'attempt' | 'timeout' | 'shortened'
 
 export class Exchange {
   readonly #to: Address

@@ -2,7 +2,7 @@
 import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { withoutKeys } from '../../errors.ts'
-import type { Claim } from '../../protocol/types.ts'
+import type { Claim, Instance } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import type { Surroundings } from '../../surroundings.ts'
 import { blaming } from '../command.ts'
@@ -12,7 +12,7 @@ import { type Output, printWrapped } from '../text.ts'
 import type { Subject } from '../why/subject.ts'
 import { discoveredSeeds } from './discovered.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
-import { ListSurvey, STRAGGLER_MS } from './lists.ts'
+import { ListSurvey, STRAGGLER_MS, type Unconfirmed } from './lists.ts'
 import { withoutBrokenLinks } from './unreached.ts'
 import type { Sides, Unreached } from './sides.ts'
 import { type SeedAddresses, type Survey, survey } from './survey.ts'
@@ -65,28 +65,54 @@ export interface Partitions {
   readonly brokenLinks: readonly BrokenLink[]
   readonly unreached: readonly Unreached[]
   readonly elsewhere: Survey['elsewhere']
+  readonly unconfirmed: readonly Unconfirmed[]
+  /** The instances of the seeds whose lists were compared. */
+  readonly compared: readonly Instance[]
 }
 
-export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number, surroundings: Surroundings): Promise<Partitions> {
+export async function fetchPartitions(
+  seeds: readonly Seed[],
+  shared: Shared,
+  patienceMs: number,
+  surroundings: Surroundings,
+): Promise<Partitions> {
   const { cluster, keys } = resolveOptions(shared)
-  const lists = new ListSurvey({ cluster, keys, patienceMs: Math.min(patienceMs, STRAGGLER_MS), onlyActiveKey: true, surroundings })
-  const ofSeeds = await lists.askSeeds((await resolveAll(seeds, surroundings)).flat(), BRIEF_GRACE_MS)
+  const lists = new ListSurvey({
+    cluster,
+    keys,
+    patienceMs: Math.min(patienceMs, STRAGGLER_MS),
+    onlyActiveKey: true,
+    surroundings,
+  })
+  const ofSeeds = await lists.askSeeds((await resolveAll(seeds, surroundings)).flat())
+  const graceMs = lists.allowForDistance(BRIEF_GRACE_MS)
   const isSeed = ({ name }: Claim): number => Number(ofSeeds.some(({ owner }) => owner.name === name))
   const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
-  const options = { cluster, keys, surroundings, patienceMs: BRIEF_GRACE_MS, linkWitnesses: BRIEF_LINK_WITNESSES }
+  const options = { cluster, keys, surroundings, patienceMs: graceMs, linkWitnesses: BRIEF_LINK_WITNESSES }
   const [{ requests, hasSilentMember }] = await Promise.all([
     askForLinks(witnesses, options),
-    lists.askRemoved([], BRIEF_GRACE_MS),
+    lists.askRemoved([], graceMs),
   ])
   await lists.checkReach(hasSilentMember)
   const { claims, sides, unreached } = lists.membership()
   const accounts = requests.map((request) => request.account(surroundings.now()))
   const brokenLinks = brokenLinksIn(accounts, claims)
-  return { sides, brokenLinks, unreached: withoutBrokenLinks(unreached, brokenLinks), elsewhere: lists.elsewhere }
+  return {
+    sides,
+    brokenLinks,
+    unreached: withoutBrokenLinks(unreached, brokenLinks),
+    elsewhere: lists.elsewhere,
+    unconfirmed: lists.unconfirmed,
+    compared: ofSeeds.map(({ owner }) => owner.instance),
+  }
 }
 
 /** `report` is told of each seed that has no address. */
-export async function resolveAll(seeds: readonly Seed[], resolver: Surroundings, report?: (problem: string) => void): Promise<SeedAddresses> {
+export async function resolveAll(
+  seeds: readonly Seed[],
+  resolver: Surroundings,
+  report?: (problem: string) => void,
+): Promise<SeedAddresses> {
   return Promise.all(
     seeds.map(async (seed) => {
       const addresses = await addressesOf(seed, resolver)

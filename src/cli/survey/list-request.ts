@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { newRing } from '../../cluster/keys.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
 import { ListClient } from '../../protocol/lists/list-client.ts'
-import { profileSettings } from '../../protocol/settings/settings.ts'
+import { REQUEST_ATTEMPTS } from '../../protocol/lists/session.ts'
 import type { Address, Claim, Instant, Life, Message, Nonce } from '../../protocol/types.ts'
 import type { Surroundings } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
@@ -18,6 +18,7 @@ import { Exchange } from './exchange.ts'
 export interface ListOptions {
   readonly cluster: string
   readonly keys: readonly RingKey[]
+  /** For each reply. */
   readonly patienceMs: number
   /** Makes no attempt with another key or without one, which a member would record as a wrong key. */
   readonly onlyActiveKey?: boolean
@@ -35,19 +36,31 @@ interface Attempt {
   readonly isEncrypted: boolean
 }
 
-/** Each retry adds one attempt, because a member warns about every kind of datagram that it cannot read. */
-const RETRY_MS = 500
+/** Several hellos fit into the shortest wait for a first reply. */
+const RETRY_MS = 100
+
+/** Attempts are added one by one, because a member warns about every kind of datagram that it cannot read. */
+const NEXT_ATTEMPT_MS = 500
+
+/** The longest wait before a page is requested again. */
+const PAGE_RETRY_MS = 500
 
 export class ListRequest {
   readonly to: Address
   /** The name of the member that has replied. */
   responder: string | undefined
+  /** From the first hello to the first reply, so lost hellos add to it. */
+  roundTripMs: number | undefined
   readonly #surroundings: Surroundings
   readonly #sender: Life = newSender('keys')
   readonly #patienceMs: number
   readonly #attempts: readonly Attempt[]
   readonly #exchange: Exchange
+  /** The cookie in a reply to the connected socket is valid only for that socket's port, so its hellos must be told apart. */
+  readonly #connectedNonce = newNonce()
   #isShortened = false
+  #beganAt = 0
+  #attemptsInUse = 0
   #round = 0
   #download: { readonly attempt: Attempt; readonly client: ListClient } | undefined
   #result: ListResult | undefined
@@ -62,14 +75,15 @@ export class ListRequest {
     this.#attempts = (onlyActiveKey ? [keys] : [...orders, []]).map((ordered) => {
       const isEncrypted = ordered.length > 0
       const ring = newRing({ cluster, keys: ordered, sealing: isEncrypted ? 'require' : 'accept' }, this.#surroundings)
-      return { codec: new WireCodec({ cluster, ring }), nonce: randomBytes(8).toString('hex') as Nonce, isEncrypted }
+      return { codec: new WireCodec({ cluster, ring }), nonce: newNonce(), isEncrypted }
     })
   }
 
   async run(): Promise<ListResult> {
     const begin = (): void => {
-      this.#exchange.after('timeout', this.#patienceMs, () => this.#settle('silent'))
-      this.#retry()
+      this.#beganAt = this.#surroundings.now()
+      this.#awaitReply()
+      this.#addAttempt()
     }
     await this.#exchange.run(begin, (bytes) => this.#onDatagram(bytes))
     return this.#result ?? 'silent'
@@ -80,14 +94,29 @@ export class ListRequest {
     if (this.#isShortened) return
     this.#isShortened = true
     this.#exchange.after('shortened', withinMs, () => {
-      if (this.#download === undefined) this.#settle('silent')
+      if (this.responder === undefined) this.#settle('silent')
     })
+  }
+
+  #awaitReply(): void {
+    this.#exchange.after('timeout', this.#patienceMs, () => this.#settle('silent'))
+  }
+
+  #addAttempt(): void {
+    if (this.responder !== undefined) return
+    if (++this.#attemptsInUse < this.#attempts.length)
+      this.#exchange.after('attempt', this.#stepMs(NEXT_ATTEMPT_MS), () => this.#addAttempt())
+    this.#retry()
   }
 
   #retry(): void {
     this.#advance()
-    const waitMs = Math.min(RETRY_MS, this.#patienceMs / (this.#attempts.length + 1))
-    this.#exchange.after('retry', waitMs, () => this.#retry())
+    this.#exchange.retryAfter(this.#stepMs(RETRY_MS), () => this.#retry())
+  }
+
+  /** A short patience must still leave time for every attempt. */
+  #stepMs(atMostMs: number): number {
+    return Math.min(atMostMs, this.#patienceMs / (this.#attempts.length + 1))
   }
 
   #settle(result: ListResult): void {
@@ -108,11 +137,15 @@ export class ListRequest {
   }
 
   #sendHellos(): void {
-    for (const [index, attempt] of this.#attempts.slice(0, ++this.#round).entries()) {
-      const hello = this.#encode(attempt, { kind: 'hello', nonce: attempt.nonce, purpose: 'observe' })
-      this.#exchange.send(hello)
-      if (index === 0 && this.#round > 1) this.#exchange.sendConnected(hello, () => this.#settle('vacant'))
-    }
+    const hello = (attempt: Attempt, nonce: Nonce): Uint8Array =>
+      this.#encode(attempt, { kind: 'hello', nonce, purpose: 'observe' })
+    // A host sends only a few ICMP errors at once. So this hello goes first, and leaves some for other requests.
+    if (++this.#round % 2 === 0)
+      this.#exchange.sendConnected(hello(this.#attempts[0] as Attempt, this.#connectedNonce), () =>
+        this.#settle('vacant'),
+      )
+    for (const attempt of this.#attempts.slice(0, this.#attemptsInUse))
+      this.#exchange.send(hello(attempt, attempt.nonce))
   }
 
   #encode({ codec }: Attempt, message: Message): Uint8Array {
@@ -125,15 +158,28 @@ export class ListRequest {
       const decoded = attempt.codec.decode(bytes)
       if (!decoded.ok) continue
       const { sender, message, updates } = decoded.packet
-      if (message.kind === 'challenge' && message.nonce === attempt.nonce) {
-        const partner = { address: this.to, nonce: attempt.nonce, cookie: message.cookie }
-        this.responder ??= sender.name
-        this.#download ??= { attempt, client: new ListClient({ partner, settings: profileSettings('lan'), now }) }
-        return this.#advance()
-      }
-      if (message.kind === 'page' && this.#download?.client.take(message, updates, now)) return this.#advance()
+      if (message.kind === 'challenge' && this.#download === undefined) {
+        if (message.nonce !== attempt.nonce && message.nonce !== this.#connectedNonce) continue
+        this.responder = sender.name
+        this.roundTripMs ??= now - this.#beganAt
+        if (message.nonce === this.#connectedNonce) return
+        const partner = {
+          address: this.to,
+          nonce: attempt.nonce,
+          cookie: message.cookie,
+          answeredWithinMs: this.roundTripMs,
+        }
+        const settings = { requestTimeoutMs: Math.min(PAGE_RETRY_MS, this.#patienceMs / REQUEST_ATTEMPTS) }
+        this.#download = { attempt, client: new ListClient({ partner, settings, now }) }
+      } else if (message.kind !== 'page' || !this.#download?.client.take(message, updates, now)) continue
+      this.#awaitReply()
+      return this.#advance()
     }
   }
+}
+
+function newNonce(): Nonce {
+  return randomBytes(8).toString('hex') as Nonce
 }
 
 /** A plaintext list has at least its sender in this mode. Any other is forged, and must not vouch for an encrypted cluster. */

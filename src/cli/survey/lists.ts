@@ -18,10 +18,19 @@ const MOST_PINGED = 32
 
 export type Outcome = MemberList | 'vacant' | 'silent'
 
+/** A removed member that may still run: it has sent no list, and its port is not known to be closed. */
+export interface Unconfirmed {
+  readonly claim: Claim
+  /** Whether the handshake at its address got a reply. */
+  readonly hasReplied: boolean
+}
+
 export class ListSurvey {
   /** Key: address. Bound: the addresses that were asked. */
   readonly outcomes: Map<string, Outcome> = new Map()
   readonly #options: ListOptions
+  /** Of the handshakes that got a reply. Key and bound: as for {@link outcomes}. */
+  readonly #roundTripsMs = new Map<string, number>()
   readonly #ofSeeds: MemberList[] = []
   readonly #ofRemoved: MemberList[] = []
   /** Key: instance. Bound: {@link MOST_PINGING}. */
@@ -38,22 +47,39 @@ export class ListSurvey {
 
   /** After the first reply, the other seeds have `graceMs` for theirs. */
   async askSeeds(seeds: readonly Address[], graceMs?: number): Promise<readonly MemberList[]> {
-    const lists = await this.#download(seeds, this.#options, graceMs)
+    const lists = await this.#download(this.#requests(seeds, this.#options), graceMs)
     this.#ofSeeds.push(...lists)
     return lists
   }
 
-  /** Members that the seeds hold as failed may run on another side. So may those at the `further` addresses. */
+  /**
+   * Members that the seeds hold as failed may run on another side. So may those at the `further` addresses. Only their first
+   * reply must come within `withinMs`.
+   */
   async askRemoved(further: readonly Address[] = [], withinMs: number = STRAGGLER_MS): Promise<readonly MemberList[]> {
     const { claims } = this.membership()
-    const taken = new Set(claims.filter(saysLiving).map(({ address }) => addressText(address)))
-    const isFree = (address: Address): boolean => !taken.has(addressText(address))
-    const failed = claims.filter(({ state }) => state === 'failed').map(({ address }) => address)
-    const addresses = [...further.filter(isFree), ...failed.filter(isFree).slice(0, MOST_FAILED_ASKED)]
-    const patienceMs = Math.min(this.#options.patienceMs, withinMs)
-    const lists = await this.#download(addresses, { ...this.#options, patienceMs })
+    const failed = failedAmong(claims).slice(0, MOST_FAILED_ASKED)
+    const addresses = [...further.filter(isFreeAmong(claims)), ...failed.map(({ address }) => address)]
+    const patienceMs = Math.min(this.#options.patienceMs, STRAGGLER_MS)
+    const requests = this.#requests(addresses, { ...this.#options, patienceMs })
+    for (const request of requests) request.giveUpUnlessAnswered(withinMs)
+    const lists = await this.#download(requests)
     this.#ofRemoved.push(...lists)
     return lists
+  }
+
+  /** Lengthens a wait that suits a LAN. If the members that have replied are far away, their peers probably are too. */
+  allowForDistance(waitMs: number): number {
+    const slowestMs = Math.max(0, ...this.#roundTripsMs.values())
+    return Math.min(waitMs + 2 * slowestMs, this.#options.patienceMs, STRAGGLER_MS)
+  }
+
+  get unconfirmed(): readonly Unconfirmed[] {
+    return failedAmong(this.membership().claims).flatMap((claim) => {
+      const address = addressText(claim.address)
+      const isSilent = (this.outcomes.get(address) ?? 'silent') === 'silent'
+      return isSilent ? { claim, hasReplied: this.#roundTripsMs.has(address) } : []
+    })
   }
 
   /** The members that have replied at another address than they advertise, as behind published ports. */
@@ -81,14 +107,19 @@ export class ListSurvey {
     await Promise.all([...byOwner.values()].slice(0, MOST_PINGING).map(ask))
   }
 
-  async #download(addresses: readonly Address[], options: ListOptions, graceMs?: number): Promise<MemberList[]> {
-    const requests = [...new Map(addresses.map((address) => [addressText(address), address]))]
+  /** One for each address that has not been asked yet. */
+  #requests(addresses: readonly Address[], options: ListOptions): readonly ListRequest[] {
+    return [...new Map(addresses.map((address) => [addressText(address), address]))]
       .filter(([text]) => !this.outcomes.has(text))
       .map(([, address]) => new ListRequest(address, options))
+  }
+
+  async #download(requests: readonly ListRequest[], graceMs?: number): Promise<MemberList[]> {
     const lists = await Promise.all(
       requests.map(async (request) => {
         const outcome = await outcomeOf(request)
         this.outcomes.set(addressText(request.to), outcome)
+        if (request.roundTripMs !== undefined) this.#roundTripsMs.set(addressText(request.to), request.roundTripMs)
         if (typeof outcome === 'string') return []
         if (graceMs !== undefined) for (const other of requests) other.giveUpUnlessAnswered(graceMs)
         return [outcome]
@@ -96,6 +127,18 @@ export class ListSurvey {
     )
     return lists.flat()
   }
+}
+
+/** Whether no living member has that address. */
+function isFreeAmong(claims: readonly Claim[]): (address: Address) => boolean {
+  const taken = new Set(claims.filter(saysLiving).map(({ address }) => addressText(address)))
+  return (address) => !taken.has(addressText(address))
+}
+
+/** Without those whose address a living member has taken. */
+function failedAmong(claims: readonly Claim[]): readonly Claim[] {
+  const isFree = isFreeAmong(claims)
+  return claims.filter(({ state, address }) => state === 'failed' && isFree(address))
 }
 
 async function outcomeOf(request: ListRequest): Promise<Outcome> {

@@ -72,7 +72,7 @@ export function survey(seeds: SeedAddresses, options: AccountOptions, subject?: 
 
 class Surveyor {
   readonly #options: AccountOptions
-  readonly #graceMs: number
+  #graceMs: number
   readonly #subject: Subject | undefined
   readonly #lists: ListSurvey
   /** Names, here and below. */
@@ -90,7 +90,9 @@ class Surveyor {
 
   async run(seeds: SeedAddresses): Promise<Survey> {
     const asked = firstOfBoth(seeds.flat(), MOST_SEEDS)
-    const witnessed = this.#askWitnesses(await this.#lists.askSeeds(asked, this.#graceMs))
+    const ofSeeds = await this.#lists.askSeeds(asked, this.#graceMs)
+    this.#graceMs = this.#lists.allowForDistance(this.#graceMs)
+    const witnessed = this.#askWitnesses(ofSeeds)
     const unasked = this.#lists.membership().claims.filter(({ name }) => !this.#asked.has(name))
     const linkReplies = askForLinks(unasked, { ...this.#options, patienceMs: this.#graceMs })
     await witnessed

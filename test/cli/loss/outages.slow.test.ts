@@ -1,0 +1,154 @@
+/** The commands under longer losses and at a distance: what they conclude, what they admit, and how long they wait. */
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { survey } from '../../../src/cli/keys/survey.ts'
+import { seedOf } from '../../../src/cli/targets.ts'
+import { resolveOptions } from '../../../src/cluster/options.ts'
+import { ORDINARY_KEY } from '../../ordinary.ts'
+import { hostOf, OPERATOR } from '../../programs/why/ask.ts'
+import { Operator, PEER, SEED, THIRD } from './operator.ts'
+
+beforeEach(() => void vi.stubEnv('ROLLCALL_KEY', ORDINARY_KEY))
+afterEach(() => vi.unstubAllEnvs())
+
+const COMMANDS = [['check'], ['members'], ['history'], ['why', THIRD]]
+const SPLIT = 'The cluster is split'
+
+/** Loses the first `count` datagrams that match. */
+const first = (count, matches) => (packet) => matches(packet) && count-- > 0
+
+describe.each(COMMANDS)('%s', (...words) => {
+  it('gets the list of a seed whose first reply goes to the connected socket', async () => {
+    await using operator = await Operator.beside()
+    for (let count = 1; count <= 4; count++) {
+      const isLost = first(count, ({ kind }) => kind === 'hello')
+      expect(await operator.run(words, [SEED], isLost)).toMatchObject({ status: 'passed', errors: '', warnings: [] })
+    }
+  })
+
+  it('names a split although the first three copies of the other side’s list are lost', async () => {
+    await using operator = await Operator.beside({ state: 'split' })
+    const isLost = first(3, ({ kind, from }) => kind === 'page' && from === THIRD)
+    expect((await operator.run(words, [SEED], isLost)).text).toContain(SPLIT)
+  })
+
+  it('names a split from far away', async () => {
+    const roundTripsMs = { [SEED]: 810, [PEER]: 830, [THIRD]: 990 }
+    await using operator = await Operator.beside({ state: 'split', roundTripsMs, options: { profile: 'wan' } })
+    expect(await operator.run(words)).toMatchObject({ status: 'passed', text: expect.stringContaining(SPLIT) })
+  })
+})
+
+describe('check', () => {
+  it('calls the list full if the port of a removed member is closed', async () => {
+    await using operator = await Operator.beside({ state: 'crashed' })
+    const { text, tookMs } = await operator.run(['check'])
+    expect(text).toContain('good list: received the full list of 2 members good')
+    expect(tookMs).toBeLessThan(200)
+  })
+
+  it.each([
+    ['is gone', { state: 'vanished' }],
+    ['is too far away', { state: 'split', roundTripsMs: { [THIRD]: 470 } }],
+  ])('does not call the list full, nor wait long, if the host of a removed member %s', async (_, setting) => {
+    await using operator = await Operator.beside(setting)
+    const { text, status, tookMs } = await operator.run(['check'])
+    expect(text).toContain(`good list: received a list of 2 members; no reply from ${THIRD}, which`)
+    expect([status, /note|wrong/.test(text)]).toEqual(['passed', false])
+    expect(tookMs).toBeLessThan(450)
+  })
+
+  it('waits for a far side that is given as a seed', async () => {
+    await using operator = await Operator.beside({ state: 'split', roundTripsMs: { [THIRD]: 1130 } })
+    expect((await operator.run(['check'], [SEED, THIRD])).text).toContain(SPLIT)
+  })
+
+  it('notes a removed member that replies, but whose list never arrives', async () => {
+    await using operator = await Operator.beside({ state: 'split' })
+    const { text, status } = await operator.run(
+      ['check'],
+      [SEED],
+      ({ kind, from }) => kind === 'page' && from === THIRD,
+    )
+    expect(text).toMatch(
+      new RegExp(`received a list of 2 members good .* note list: the cluster may be split: .*${THIRD}`),
+    )
+    expect(status).toBe('passed')
+  })
+
+  it('does not call the list full if a seed replied too late to be compared', async () => {
+    await using operator = await Operator.beside({ state: 'split' })
+    const { text, status } = await operator.run(['check'], [SEED], (_, __, elapsedMs) => elapsedMs < 1630)
+    expect([status, text]).toEqual(['passed', expect.stringContaining('received a list of 2 members')])
+  })
+
+  it('does not fail a seed because only the other side of a split is there to ask', async () => {
+    await using operator = await Operator.beside({ state: 'split' })
+    const isLost = ({ to }) => to === PEER
+    expect(await operator.run(['check'], [SEED], isLost)).toMatchObject({ status: 'passed' })
+    // The member that is alone on its side is unlisted indeed.
+    const { text } = await operator.run(['check'], [SEED, THIRD], isLost)
+    expect(text.match(/wrong list: \S+/g)).toEqual([`wrong list: ${THIRD}`])
+  })
+
+  it('makes no member warn if any second of its traffic is lost', async () => {
+    await using operator = await Operator.beside()
+    const { datagrams } = await operator.run(['check'])
+    for (let from = 0; from < datagrams; from++) {
+      let untilMs
+      const isLost = (_, index, elapsedMs) => index >= from && elapsedMs < (untilMs ??= elapsedMs + 1030)
+      expect(await operator.run(['check'], [SEED], isLost)).toMatchObject({ status: 'passed', warnings: [] })
+    }
+  })
+
+  it('admits its guesses if a member replies only after them', async () => {
+    await using operator = await Operator.beside()
+    expect((await operator.run(['check'])).text).not.toContain('may warn')
+    operator.sim.pause(SEED, 2930)
+    const { text, status } = await operator.run(['check'])
+    expect([status, text]).toEqual(['passed', expect.stringMatching(/good port: a member replied\. .* may warn/)])
+  })
+
+  it.each([
+    ['without keys', { keys: [] }, '5s', 'its members have no keys', 2500],
+    ['without keys', { keys: [] }, '1m', 'its members have no keys', 2500],
+    ['without keys', { keys: [] }, '600ms', 'its members have no keys', 600],
+    ['with the default name', { cluster: undefined }, '5s', 'they use the default cluster name', 1500],
+  ])('recognises a cluster %s (%j, patience: %s)', async (_, options, patience, finding, afterMs) => {
+    await using operator = await Operator.beside({ options })
+    const { text, status, tookMs } = await operator.run(['check', '--patience', patience])
+    expect([status, text]).toEqual(['unreached', expect.stringContaining(finding)])
+    expect(tookMs).toBeLessThan(afterMs + 10)
+  })
+
+  it('waits for several silent seeds at once', async () => {
+    await using operator = await Operator.beside()
+    const { text, tookMs } = await operator.run(
+      ['check'],
+      [SEED, PEER, THIRD],
+      ({ to }) => to !== SEED && to !== OPERATOR,
+    )
+    expect(text.match(/no reply within/g)).toHaveLength(2)
+    expect(tookMs).toBeLessThan(7000)
+  })
+
+  it('finds the closed port of a far seed, although hosts limit their ICMP errors', async () => {
+    await using operator = await Operator.beside({ state: 'crashed', roundTripsMs: { [THIRD]: 470 } })
+    const { text, tookMs } = await operator.run(['check'], [THIRD])
+    expect(text).toContain('nothing is listening on this port')
+    expect(tookMs).toBeLessThan(1000)
+  })
+})
+
+it('keys does not try plaintext because a few datagrams are lost', async () => {
+  await using operator = await Operator.beside()
+  const { sim } = operator
+  const warnings = []
+  const isLost = first(3, ({ from }) => from === OPERATOR)
+  sim.on('packet', (packet) => (isLost(packet) ? 'drop' : 'pass'))
+  sim.on('warning', (_, { code }) => warnings.push(code))
+  const { cluster, keys } = resolveOptions({ cluster: 'shop', keys: ORDINARY_KEY })
+  const options = { cluster, keys, patienceMs: 5000, surroundings: sim.surroundingsOf(OPERATOR) }
+  const { members } = await sim.settle(survey([seedOf(hostOf(sim, SEED))], options))
+  await sim.run(1130)
+  expect([members.length, warnings]).toEqual([3, []])
+})
