@@ -57,6 +57,13 @@ describe('check', () => {
     expect(tookMs).toBeLessThan(450)
   })
 
+  it('keeps waiting for a far side whose only reply in time goes to the connected socket', async () => {
+    await using operator = await Operator.beside({ state: 'split', roundTripsMs: { [THIRD]: 220 } })
+    let hellos = 0
+    const isLost = ({ kind, to }) => kind === 'hello' && to === THIRD && [0, 2].includes(hellos++)
+    expect((await operator.run(['check'], [SEED], isLost)).text).toContain(SPLIT)
+  })
+
   it('waits for a far side that is given as a seed', async () => {
     await using operator = await Operator.beside({ state: 'split', roundTripsMs: { [THIRD]: 1130 } })
     expect((await operator.run(['check'], [SEED, THIRD])).text).toContain(SPLIT)
