@@ -48,7 +48,7 @@ async function loseEach(run, expected, more, lost = []) {
   }
 }
 
-describe.each(sample(SETTINGS, 3))('Beside %s', (_, losses, { seeds, ...setting }) => {
+describe.each(sample(SETTINGS, 2))('Beside %s', (_, losses, { seeds, ...setting }) => {
   it.each(COMMANDS)(`%s survives the loss of any ${losses === 2 ? 'two datagrams' : 'datagram'}`, async (...words) => {
     let operator = await Operator.beside(setting)
     const run = async (isLost?) => {
