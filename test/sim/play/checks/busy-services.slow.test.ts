@@ -4,6 +4,7 @@ import { checkProperty, play, type Scenario } from '../../../../sim/index.ts'
 import { localReplayer } from '../../../../sim/search/replayer.ts'
 import { View } from '../../../../src/client/view.ts'
 import { IS_FULL, sample } from '../../../full.ts'
+import { program as builtCommand } from '../../cli/support.ts'
 import { answersNode } from '../../node/hosts.ts'
 import { temporaryProject } from '../../node/projects.ts'
 
@@ -14,8 +15,8 @@ afterEach(() => void vi.restoreAllMocks())
 /** Each runs on a timer, and is also pasted into programs. */
 const HABITS = {
   metadata: (cluster, load) => cluster.setMetadata({ load, zone: `${cluster.self.name} `.repeat(20) }),
-  'a flag in metadata': (cluster, load) => cluster.setMetadata({ isIdle: load % 2 === 0 }),
   broadcasts: (cluster, load) => cluster.broadcast({ load }),
+  'a flag in metadata': (cluster, load) => cluster.setMetadata({ isIdle: load % 2 === 0 }),
   presence: (cluster, load) => cluster.presence.set('load', load),
   topics: (cluster, load) => cluster.topic('load').publish(load),
 }
@@ -57,8 +58,8 @@ function split(members: number, latencyMs: number): Scenario {
 }
 
 describe.each(['service', 'program'] as const)('A %s that never rests', (kind) => {
-  it.each(Object.keys(HABITS))('passes while something is always on its way: %s', async (habit) => {
-    const { outcome } = await play(split(3, 60), KINDS[kind](HABITS[habit], IS_FULL ? 47 : 170))
+  it.each(sample(Object.keys(HABITS), 2))('passes while something is always on its way: %s', async (habit) => {
+    const { outcome } = await play(split(3, 190), KINDS[kind](HABITS[habit], 170))
     expect(outcome).toEqual({ ok: true })
   })
 
@@ -92,9 +93,31 @@ describe.each(['service', 'program'] as const)('A %s that never rests', (kind) =
 })
 
 describe('A service that changes its metadata', () => {
-  it.each(sample([8, 60]))('passes a search of %i runs', async (runs) => {
+  it.runIf(IS_FULL)('passes a search', async () => {
+    const runs = 60
     const coverage = await checkProperty({ ...KINDS.service(HABITS.metadata, 1000), runs, shrinkRuns: 0 })
     expect(coverage.runs).toBe(runs)
+  })
+
+  it.runIf(IS_FULL).each([
+    ['passes a swarm', 'raw', /0 failures/],
+    [
+      'fails a swarm if a peer keeps an old value',
+      "name === 'm0' && raw?.load > 9 ? { ...raw, load: 9 } : raw",
+      /older metadata/,
+    ],
+  ])('%s', async (title, read, expected) => {
+    const module = project.save(
+      `${title.split(' ', 1)[0]}.mjs`,
+      `export default {
+        options: (name) => ({ readMetadata: (raw) => ${read} }),
+        service: ({ cluster }) => (${String(repeat)})(cluster, ${String(HABITS.metadata)}, 1000),
+        shrinkRuns: 0,
+      }`,
+    )
+    const flags = `--seeds 1..6 --members 3..4 --replays 1 --workers 1 --out ${project.folder}`
+    const { output } = await builtCommand(`swarm --service ${module} ${flags}`)
+    expect(output.replaceAll(/\s+/g, ' ')).toMatch(expected)
   })
 
   it('converges in a run, although sim.converged() is never true', async () => {
