@@ -6,8 +6,8 @@ import { ordinaryOptions, podNames } from '../ordinary.ts'
 
 const RUNS = Array.from({ length: 16 }, (_, index) => ({ seed: index + 1, afterMs: 251 * index }))
 
-async function cluster(size, seed) {
-  const sim = new Simulation({ seed, members: podNames(size), warm: true, options: ordinaryOptions })
+async function cluster(size, seed, options = ordinaryOptions) {
+  const sim = new Simulation({ seed, members: podNames(size), warm: true, options })
   await sim.run(3001)
   return sim
 }
@@ -17,13 +17,26 @@ describe.each([3, 4, 5])('S3 Among %i members', (size) => {
   // Four members have no ring (P8), so their bound is higher than that of five.
   const withinMs = Math.max(...[size, size - 1].map((members) => bounds({ members }).detectionMostMs))
 
-  it.each(['leave', 'exit'])('a silent host is removed within detectionMostMs despite a %s', async (departure) => {
+  const listing = (sim) => staying.filter((name) => sim.cluster(name).member(silent) !== undefined)
+
+  it.each(['leave', 'exit'])('a silent host is removed in time despite a %s', async (departure) => {
     for (const { seed, afterMs } of RUNS) {
       await using sim = await cluster(size, seed)
       sim.vanish(silent)
       sim.at(sim.now + afterMs, () => sim[departure](leaving))
       await sim.run(withinMs)
-      expect(staying.filter((name) => sim.cluster(name).member(silent) !== undefined)).toEqual([])
+      expect(listing(sim)).toEqual([])
+    }
+
+    // The worst moment: all others have confirmed, so no later accusation shortens the suspicion. Long probes make it likely.
+    const slowToConfirm = (name) => ({ ...ordinaryOptions(name), ...(name === leaving && { profile: 'wan' }) })
+    for (const { seed } of RUNS.slice(0, 4)) {
+      await using sim = await cluster(size, seed, slowToConfirm)
+      sim.vanish(silent)
+      await sim.runUntil(() => staying.some((name) => sim.cluster(name).member(silent).state === 'suspect'))
+      sim.at(sim.now + 1709, () => sim[departure](leaving))
+      await sim.run(bounds({ members: size }).toleratedStallMs)
+      expect(listing(sim)).toEqual([])
     }
   })
 

@@ -199,3 +199,12 @@ it.each([[[SEED]], [[SEED, OTHER]]])(
     expect(sim.now - began).toBeLessThan(501)
   },
 )
+
+it('D1 A dead newcomer does not delay a leave with three peers, which would tell a live one', async () => {
+  const members = podNames(5).filter((name) => name !== NEWCOMER)
+  await using sim = await justJoined({ profile: 'wan', members, losesAck: true })
+  sim.vanish(NEWCOMER)
+  const began = sim.now
+  expect(await sim.settle(sim.cluster(SEED).leave())).toEqual({ spread: true })
+  expect(sim.now - began).toBeLessThan(53)
+})

@@ -98,6 +98,17 @@ describe.each(sample(LAYOUTS))('With $perMachine on each machine, started $start
     }
   })
 
+  // Other warnings may name this mistake too, but only on some machines, and only with some luck.
+  it.each(MISTAKES.slice(0, 2))('$mistake on every machine is named on every machine', async ({ options, cause }) => {
+    for (const seed of SEEDS) {
+      await using site = await new Site({ ...layout, options, seed }).start()
+      const isNamedTo = ({ name }) => site.warnings.some((one) => one.name === name && cause.test(one.message))
+      const untold = () => [0, 1, 2].filter((at) => !site.tasks.some((task) => task.machine === at && isNamedTo(task)))
+      while (untold().length > 0 && site.sim.now + STEP_MS <= WARNED_WITHIN_MS) await site.sim.run(STEP_MS)
+      expect(site.isWhole ? [] : untold(), `seed ${seed}`).toEqual([])
+    }
+  })
+
   it.each([
     ['unset seeds', () => ({ seeds: undefined })],
     [

@@ -150,6 +150,21 @@ describe('A member that has still not joined', () => {
     expect(messages).toEqual([expect.stringMatching(LATE)])
   })
 
+  it('is silent while it waits for its predecessor', async () => {
+    const [seed, predecessor, successor] = pods
+    const options = (host) => ({ seeds: [seed], ...(host === successor && { name: predecessor }) })
+    const service = ({ cluster }) => void cluster.start({ waitForPredecessorMs: 600_000 })
+    await using sim = simulate([seed, predecessor], options, { service })
+    await sim.run(9700)
+    sim.add(successor)
+    await sim.run(LONG_MS)
+    expect(sim.cluster(successor)).toMatchObject({ state: 'starting', joined: false })
+    sim.leave(predecessor)
+    await sim.run(9700)
+    expect(sim.cluster(successor).joined).toBe(true)
+    expect(sim.warnings.filter(({ name }) => name === successor)).toEqual([])
+  })
+
   it('is silent if it has joined in time, even if it is alone again', async () => {
     let records = []
     await using sim = simulate(pods, () => ({ seeds: () => records }))
