@@ -54,11 +54,13 @@ describe.each([false, true])('With thread: %s,', (thread) => {
 
     it('may still change when leave() aborts a job', async () => {
       const { sim, own, peer } = await started()
-      const lease = own.lease('billing', { voters: [OWN] }).on('gain', ({ signal }) => {
+      let hasBegun = false
+      own.lease('billing', { voters: [OWN] }).on('gain', ({ signal }) => {
+        hasBegun = true
         signal.addEventListener('abort', () => void own.setMetadata({ isLeader: false }))
         return new Promise(() => {})
       })
-      await sim.runUntil(() => lease.isHeld)
+      await sim.runUntil(() => hasBegun)
       void own.leave({ timeoutMs: 3000 })
       await sim.run(1234)
       expect(peer.member(OWN).metadata).toEqual({ isLeader: false })
