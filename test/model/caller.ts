@@ -42,11 +42,11 @@ export class Caller {
     const controller = takesSignal && when !== undefined ? new AbortController() : undefined
     const abort = () => controller?.abort(new Error('aborted'))
     const entry = { call, mayWait: waits === true && (controller === undefined || when === 'never') }
+    if (when === 'before') abort()
     const { onSuccess, onFailure } = this.#expect(call, controller?.signal)
     this.#open.add(entry)
     if (controller) this.#signals.set(controller.signal, call)
 
-    if (when === 'before') abort()
     try {
       const outcome = Promise.resolve(run(this.#subject, controller?.signal))
       void outcome.then(onSuccess, onFailure).then(() => this.#open.delete(entry))
@@ -64,7 +64,7 @@ export class Caller {
     const subject = this.#subject
     const { refused, outlastsEnd, fails = [], failsInTrouble = [], failsWithKeySource = [] } = CALLS[call]
     const [{ state }, { check, isCalm: wasCalm }] = [subject.cluster, subject]
-    const isRefused = refused === undefined ? false : refused(subject)
+    const isRefused = refused === undefined ? false : refused(subject, signal)
 
     const isAllowed = (code): boolean => {
       if (fails.includes(code)) return true

@@ -6,7 +6,7 @@ import { BYSTANDER, KEYS, PEER } from './peers.ts'
 import type { Subject } from './subject.ts'
 
 /** Whether the call fails with `ROLLCALL_STATE` if it is made now. Undefined if the manual allows both. */
-type Refusal = (subject: Subject) => boolean | undefined
+type Refusal = (subject: Subject, signal?: AbortSignal) => boolean | undefined
 
 export interface Call {
   readonly run: (subject: Subject, signal?: AbortSignal) => unknown
@@ -147,7 +147,8 @@ const TOPICS: Record<string, Call> = {
   },
   'Topic.subscribe': {
     run: ({ cluster }, signal) => void cluster.topic('in').subscribe(() => {}, { signal, concurrency: 1 }),
-    refused: whenObserving,
+    // With an aborted signal, there is no subscription to refuse.
+    refused: ({ observes }, signal) => observes && signal?.aborted !== true,
     takesSignal: true,
   },
   'Topic.subscribe and unsubscribe': {
