@@ -268,14 +268,15 @@ export async function read(items: AsyncIterable<unknown>, most = Infinity): Prom
   for await (const _ of items) if (++count === most) break
 }
 
-/** Spreads the present metadata, as the manual does. After leave() or close() the call has no effect. */
+/** Spreads the present metadata, as the manual does. After leave() the call has no effect. */
 function addField(s: Subject): Promise<void> {
   const { cluster, metadata } = s
   const number = s.nextNumber()
   const field = { [`field${number % 8}`]: number }
-  if (!s.isEnding) Object.assign(metadata, field)
+  const isTooLate = s.hasLeaveReturned || whenLeaving(s)
+  if (!isTooLate) Object.assign(metadata, field)
   const gossiped = cluster.setMetadata({ ...cluster.self.metadata, ...field })
-  const problem = s.isEnding ? 'setMetadata() has an effect after leave() or close()' : 'self.metadata lacks a change'
+  const problem = isTooLate ? 'setMetadata() has an effect after leave()' : 'self.metadata lacks a change'
   s.check(isDeepStrictEqual({ ...cluster.self.metadata }, metadata), problem)
   return gossiped
 }

@@ -50,6 +50,8 @@ export class Subject {
   readonly termSignals: AbortSignal[] = []
   /** Whether it has left with nothing in the way, so that the peer must learn of that and get all messages. */
   isGraceful = false
+  /** Within leave(), a term's abort listener can still change the metadata. */
+  hasLeaveReturned = false
   hasEmittedClose = false
   #number = 0
   #next: { readonly name: string; readonly act: () => Ending } | undefined
@@ -125,7 +127,9 @@ export class Subject {
   leave(how: () => Promise<unknown> = () => this.cluster.leave()): Promise<unknown> {
     if (!this.isEnding) this.isGraceful = this.isCalm
     this.#noteEnd('leave', ['leaving', 'closed'])
-    return how()
+    const leaving = how()
+    this.hasLeaveReturned = true
+    return leaving
   }
 
   /** A leave that may close the cluster early. */
