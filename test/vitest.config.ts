@@ -38,6 +38,7 @@ const ESSENTIAL = [
 /** The slow files that do not fit the budget of the default tier. The search runs them as a part of `test:all`. */
 export const LONG: readonly string[] = [
   'cli/history.slow.test.ts',
+  'cli/loss/outages.slow.test.ts',
   'cluster/steady-calls.slow.test.ts',
   'examples/deployments.slow.test.ts',
   'examples/getting-started.slow.test.ts',
