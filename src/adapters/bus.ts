@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { type Cluster, type Member, RollcallError } from '../index.ts'
 import { QUEUE_LIMIT, SendQueue } from './queue.ts'
+import { StartLosses } from './start-losses.ts'
 
 /** Half of what a topic carries, which leaves room for the header. */
 const PART_BYTES = 512 * 1024
@@ -24,12 +25,15 @@ export type Destination = 'events' | 'heartbeats' | { readonly member: string }
 export interface BusListener {
   onMessage(bytes: Buffer, from: Member): void
   onGap(from: Member, destination: Destination): void
+  /** The member has ended. */
+  onClosed(): void
 }
 
 /** Inner key: a topic. Bound: the service's own calls. */
 const buses = new WeakMap<object, Map<string, unknown>>()
 
 export class Bus<M, D> {
+  readonly startLosses: StartLosses<M, D>
   readonly #cluster: Cluster<M, D>
   readonly #name: string
   readonly #queue = new SendQueue((hasBacklog) => this.#markBacklog(hasBacklog))
@@ -37,7 +41,10 @@ export class Bus<M, D> {
   readonly #lossy = new Set<string>()
   /** This member's open Socket.IO servers on the topic. Bound: the service's own calls. */
   readonly #servers = new Set<object>()
-  #hasWarned = false
+  /** Bound: the servers. */
+  readonly #listeners = new Set<BusListener>()
+  /** The problems that have been warned of. Bound: the calls of {@link warnOnce} in the source. */
+  readonly #warned = new Set<string>()
 
   /** A member's users of one topic share a bus, so that their parts never interleave. Throws for an invalid name. */
   static of<M, D>(cluster: Cluster<M, D>, name: string): Bus<M, D> {
@@ -51,19 +58,27 @@ export class Bus<M, D> {
   private constructor(cluster: Cluster<M, D>, name: string) {
     this.#cluster = cluster
     this.#name = name
+    this.startLosses = new StartLosses(cluster, () => this.markLoss('events'))
+    // A handler for `close` would mute the member's warning of an end that nobody handles.
+    void cluster.closed.then(() => this.#listeners.forEach((listener) => listener.onClosed()))
   }
 
   /** Warns once of a second server: a member does not receive what it publishes, and a request takes one response from it. */
   addServer(server: object): void {
-    if (this.#servers.add(server).size === 1 || this.#hasWarned) return
-    this.#hasWarned = true
+    if (this.#servers.add(server).size === 1) return
     const problem = `two servers on one Cluster use the topic ${JSON.stringify(this.#name)}, so they miss each other's events, and requests miss the clients of one`
     const remedy = 'give each its own topic, or its own Cluster if they must share events'
-    process.emitWarning(new RollcallError('ROLLCALL_OPTIONS', `Socket.IO adapter: ${problem}; ${remedy}`))
+    this.warnOnce('ROLLCALL_OPTIONS', `${problem}; ${remedy}`)
   }
 
   removeServer(server: object): void {
     this.#servers.delete(server)
+  }
+
+  warnOnce(code: RollcallError['code'], message: string): void {
+    if (this.#warned.has(message)) return
+    this.#warned.add(message)
+    process.emitWarning(new RollcallError(code, `Socket.IO adapter: ${message}`))
   }
 
   /** Returns a function that unsubscribes. */
@@ -71,7 +86,24 @@ export class Bus<M, D> {
     // In this order, a server that can be asked can also be answered.
     const destinations: Destination[] = [{ member: this.#cluster.self.name }, 'events', 'heartbeats']
     const stops = destinations.map((destination) => this.#subscribeTo(destination, listener))
-    return () => stops.forEach((stop) => stop())
+    this.#listeners.add(listener)
+    return () => {
+      this.#listeners.delete(listener)
+      stops.forEach((stop) => stop())
+    }
+  }
+
+  /** Publishes for an emitter. During a start it also waits for the join, since a leave before that would give no gap. */
+  async emit(bytes: Buffer): Promise<void> {
+    if (this.#servers.size > 0) {
+      const problem = `an emitter and a server on one Cluster use the topic ${JSON.stringify(this.#name)}, so the emitter misses that server and its clients`
+      this.warnOnce('ROLLCALL_OPTIONS', `${problem}; use the server's io in its place`)
+    }
+    const isEarly = this.#cluster.state === 'starting'
+    await this.publish(bytes, 'events')
+    if (!isEarly || (await this.startLosses.joined())) return
+    const problem = 'the start ended before the member had joined, so the call reached no server; await start() first'
+    throw new RollcallError('ROLLCALL_STATE', `Socket.IO emitter: ${problem}`, { cause: await this.#cluster.closed })
   }
 
   /** Rejects if the message is too large, the queue is full or the member cannot publish. */

@@ -33,7 +33,17 @@ export interface Namespace {
   readonly sockets: ReadonlyMap<string, unknown>
   /** The ID of the next packet that wants an acknowledgement. */
   _ids: number
-  readonly server: { readonly _opts?: { readonly connectionStateRecovery?: unknown } }
+  readonly server: {
+    readonly _opts?: { readonly connectionStateRecovery?: unknown }
+    readonly parentNsps?: ReadonlyMap<unknown, ParentNamespace>
+    /** The main namespace. It emits `new_namespace` as soon as another is complete, and among its parent's children. */
+    readonly sockets: { prependOnceListener(event: 'new_namespace', listener: () => void): unknown }
+  }
+}
+
+/** What `io.of()` returns for a regular expression or a function. */
+export interface ParentNamespace {
+  readonly children: Set<Namespace>
 }
 
 export interface BroadcastOptions {

@@ -6,6 +6,8 @@
 const CHECK_INTERVAL_MS = 5000
 /** A minute. */
 const CHECKS_TO_EXPIRY = 12
+/** At least ten seconds, after which a member that has not answered runs no server. */
+const CHECKS_TO_ANSWER = 2
 /** Every server has this namespace, so its entries are the list of servers. */
 const MAIN = '/'
 
@@ -56,7 +58,7 @@ export class Directory {
   /** Notes a member of which it is not known yet whether it runs a server. */
   consider(nsp: string, member: string): void {
     if (this.#namespaces.get(nsp)?.has(member) === true) return
-    this.#set(nsp, { member, uid: '', isLegacy: false, state: 'possible', checksLeft: Infinity })
+    this.#set(nsp, { member, uid: '', isLegacy: false, state: 'possible', checksLeft: CHECKS_TO_ANSWER })
   }
 
   /** Until they answer its announcement, all servers may have a namespace that is new here. */

@@ -11,10 +11,8 @@ export class Discovery<M, D> {
   readonly #cluster: Cluster<M, D>
   readonly #onTimeout: () => void
   #isOpen = false
-  #hasWaited = false
-  #wait: AbortController | undefined
 
-  /** `onTimeout` is called when the peers have had their time to answer. */
+  /** `onTimeout` is called when the peers have had their full time to answer. */
   constructor(cluster: Cluster<M, D>, onTimeout: () => void) {
     this.#cluster = cluster
     this.#onTimeout = onTimeout
@@ -27,25 +25,21 @@ export class Discovery<M, D> {
 
   open(): void {
     this.#isOpen = true
-    this.#hasWaited = false
   }
 
-  /** Gives a peer that has just been asked its time to answer. */
-  extend(): void {
-    this.#wait?.abort()
-    const { signal } = (this.#wait = new AbortController())
-    // On the member's own clock, which allows for stalls and follows a simulation.
+  /** Calls `onDue` when a request with that timeout has waited long enough. Returns a function that cancels this. */
+  wait(requestTimeoutMs: number, onDue: () => void): () => void {
+    const timeoutMs = Math.min(DISCOVERY_MS, Math.floor(requestTimeoutMs / 2))
+    const wait = new AbortController()
+    // The member's own clock allows for stalls and follows a simulation. It keeps the process alive, as a request does.
     this.#cluster
-      .waitFor(() => false, { timeoutMs: DISCOVERY_MS, signal })
+      .waitFor(() => false, { timeoutMs, signal: wait.signal })
       .catch(() => {
-        if (!signal.aborted) this.#onTimeout()
+        if (wait.signal.aborted) return
+        onDue()
+        if (timeoutMs === DISCOVERY_MS) this.#onTimeout()
       })
-  }
-
-  /** The rest of the start may have used up most of the time, so the first request that waits gets all of it. */
-  onRequestWaits(): void {
-    if (!this.#hasWaited) this.extend()
-    this.#hasWaited = true
+    return () => wait.abort()
   }
 
   /** A request that ends before the member has joined has not met the servers, and does not count as the first. */
@@ -55,7 +49,6 @@ export class Discovery<M, D> {
 
   close(): void {
     this.#isOpen = false
-    this.#wait?.abort()
     this.#onTimeout()
   }
 }

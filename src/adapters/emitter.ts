@@ -7,6 +7,7 @@ import { encode } from './values.ts'
 /**
  * Each selection returns a new emitter. `emit()` resolves once `cluster.leave()` would flush it. It rejects with
  * `ROLLCALL_MESSAGE` if it cannot be encoded or queued, and as `publish()` does if the member cannot publish.
+ * During `start()` it waits for the join, and rejects with `ROLLCALL_STATE` if the member ends first.
  */
 export interface SocketIoEmitter {
   /** Selects a namespace, with all its clients. The default is `/`. */
@@ -70,7 +71,7 @@ export function emitterOn<M, D>(bus: Bus<M, D>, selection: Selection = EVERYONE)
   /** `build` checks the arguments, and returns the message's data. */
   async function send(what: string, type: number, build: () => object): Promise<void> {
     try {
-      await bus.publish(encode({ type, uid: EMITTER_UID, nsp: selection.nsp, data: build() }), 'events')
+      await bus.emit(encode({ type, uid: EMITTER_UID, nsp: selection.nsp, data: build() }))
     } catch (cause) {
       if (cause instanceof RollcallError) throw cause
       const reason = cause instanceof Error ? `: ${cause.message}` : ''

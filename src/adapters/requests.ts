@@ -41,7 +41,7 @@ export class Requests {
     return this.#pending.size === 0
   }
 
-  /** Returns the request's ID. It waits for the `optional` members for at most half of its timeout. */
+  /** Returns the request's ID. It waits for the `optional` members until {@link dropOptional}, or nearly its timeout. */
   add(request: Request, servers: readonly string[], optional: readonly string[] = []): string {
     const id = randomBytes(8).toString('hex')
     const { timeoutMs = 0 } = request
@@ -59,7 +59,13 @@ export class Requests {
       optional: new Set(optional),
       timer,
     }
-    if (optional.length > 0) pending.optionalTimer = setTimeout(() => this.#dropOptional(id, pending), timeoutMs / 2)
+    // A stall prolongs the wait for them, but not Socket.IO's own timer for acknowledgements.
+    const lastMs = timeoutMs / 10
+    const giveUp = (): void => {
+      const lateMs = performance.now() - (dueAt - lastMs)
+      if (lateMs < Math.min(STALL_MS, lastMs)) this.dropOptional(id)
+    }
+    if (optional.length > 0) pending.optionalTimer = setTimeout(giveUp, timeoutMs - lastMs)
     this.#pending.set(id, pending)
     return id
   }
@@ -76,28 +82,28 @@ export class Requests {
     for (const { optional } of this.#pending.values()) optional.delete(member)
   }
 
-  dropOptional(): void {
-    for (const [id, pending] of [...this.#pending]) this.#dropOptional(id, pending)
+  /** Concerns one request, or all. */
+  dropOptional(only?: string): void {
+    for (const [id, pending] of [...this.#pending]) {
+      if (only !== undefined && id !== only) continue
+      for (const member of pending.optional) this.#stopWaiting(id, pending, member)
+    }
   }
 
   onRemoved(member: string): void {
     for (const [id, pending] of [...this.#pending]) this.#stopWaiting(id, pending, member)
   }
 
-  #dropOptional(id: string, pending: Pending): void {
-    for (const member of pending.optional) this.#stopWaiting(id, pending, member)
-  }
-
   #stopWaiting(id: string, pending: Pending, member: string): void {
     if (pending.waiting.delete(member) && pending.waiting.size === 0) this.#end(id, pending)
   }
 
-  #end(id: string, { request, waiting, timer, optionalTimer }: Pending): void {
+  #end(id: string, { request, waiting, optional, timer, optionalTimer }: Pending): void {
     clearTimeout(timer)
     clearTimeout(optionalTimer)
     this.#pending.delete(id)
     // The service's callback may throw or make another request, so it runs apart from the bookkeeping.
-    queueMicrotask(() => request.onEnd(waiting.size))
+    queueMicrotask(() => request.onEnd([...waiting].filter((member) => !optional.has(member)).length))
     if (this.isIdle) this.#onIdle()
   }
 }

@@ -5,8 +5,8 @@ import { Bus, type Destination, isListed } from './bus.ts'
 import { type ClusterMessage, EMITTER_UID, MessageType, type Namespace } from './contract.ts'
 import { Directory, type Sender } from './directory.ts'
 import { Discovery } from './discovery.ts'
+import { keepOneChild, noteParent } from './parents.ts'
 import { type Request, Requests, type Response } from './requests.ts'
-import { StartLosses } from './start-losses.ts'
 import { decode, encode, tooDeep } from './values.ts'
 
 /** The adapter of 0.3 sends no version. */
@@ -15,6 +15,8 @@ const VERSION = 2
 const REPEAT = 0
 /** A request with a shorter timeout has no time to spare for a member that may run no server. */
 const SHORTEST_DISCOVERY_MS = 10
+const NOT_STARTED =
+  "the cluster has not been started, so events and requests reach only this server's clients; call cluster.start() first"
 const RESPONSE_TYPES: readonly number[] = [
   MessageType.FETCH_SOCKETS_RESPONSE,
   MessageType.SERVER_SIDE_EMIT_RESPONSE,
@@ -65,7 +67,7 @@ export class Router<M, D> {
     },
   })
   readonly #discovery: Discovery<M, D>
-  readonly #startLosses: StartLosses<M, D>
+  #isWatchingStart = false
   /** How many routes have an open adapter. */
   #openRoutes = 0
   #disconnect: (() => void) | undefined
@@ -78,11 +80,6 @@ export class Router<M, D> {
       this.#directory.remove(({ state }) => state === 'possible')
       for (const { requests } of this.#routes.values()) requests.dropOptional()
     })
-    this.#startLosses = new StartLosses(cluster, this.#bus, (cause) =>
-      this.report('the start ended before the member had joined, so its events did not reach the other servers', cause),
-    )
-    // A handler for `close` would mute the member's warning of an end that nobody handles.
-    void cluster.closed.then(() => this.#directory.remove(() => true))
   }
 
   /** False if another Socket.IO server has a namespace of that name here. */
@@ -99,6 +96,10 @@ export class Router<M, D> {
     const isNewServer = this.#routes.size === 0
     if (isNewServer) this.#directory.remove(() => true)
     const route = this.#open(adapter)
+    const { nsp } = adapter
+    // The new namespace is not among its parent's children yet.
+    if (route.open.some((earlier) => earlier.nsp !== nsp))
+      nsp.server.sockets.prependOnceListener('new_namespace', () => keepOneChild([nsp]))
     // Socket.IO never closes a namespace that it has dropped while it was empty.
     this.#setOpen(route, [...route.open.filter(({ sids }) => sids.size > 0), adapter])
     if (!isNewServer || this.#disconnect === undefined) return
@@ -111,12 +112,15 @@ export class Router<M, D> {
     if (this.#routes.get(adapter.nsp.name)?.open.includes(adapter) === true || !this.accepts(adapter.nsp)) return
     const route = this.#open(adapter)
     this.#setOpen(route, [adapter, ...route.open])
+    keepOneChild(route.open.map(({ nsp }) => nsp))
   }
 
   /** Resolves once `leave()` would flush all that this server has emitted. */
   remove(adapter: Endpoint): Promise<void> {
     const route = this.#routes.get(adapter.nsp.name)
     if (route !== undefined) this.#setOpen(route, this.siblingsOf(adapter))
+    noteParent(adapter.nsp)
+    keepOneChild(route?.open.map(({ nsp }) => nsp) ?? [])
     this.#closeIfUnused(adapter.nsp.name)
     return this.#bus.flushed()
   }
@@ -138,14 +142,17 @@ export class Router<M, D> {
     const nsp = adapter.nsp.name
     const { requests } = this.#open(adapter)
     const servers = this.#directory.servers(nsp)
-    const optional = (request.timeoutMs ?? 0) < SHORTEST_DISCOVERY_MS ? [] : this.#possibleServers(nsp)
+    const { timeoutMs = 0 } = request
+    const optional = timeoutMs < SHORTEST_DISCOVERY_MS ? [] : this.#possibleServers(nsp)
+    const stopWaiting =
+      optional.length > 0 ? this.#discovery.wait(timeoutMs, () => requests.dropOptional(requestId)) : undefined
     const onEnd = (missing: number): void => {
+      stopWaiting?.()
       this.#discovery.onRequestEnded()
       request.onEnd(missing)
     }
-    if (optional.length > 0) this.#discovery.onRequestWaits()
     const waits = servers.length + optional.length > 0
-    const requestId = waits ? requests.add({ ...request, onEnd }, servers, optional) : ''
+    const requestId: string = waits ? requests.add({ ...request, onEnd }, servers, optional) : ''
     // Servers that are not known yet get it too, though their responses are ignored.
     void this.#send({ type, nsp, data: { ...data, requestId } }, to)
     if (waits) return
@@ -170,9 +177,8 @@ export class Router<M, D> {
   }
 
   #consider(peers: readonly Member[]): void {
-    if (!this.#discovery.isOpen || peers.length === 0) return
+    if (!this.#discovery.isOpen) return
     for (const nsp of this.#routes.keys()) for (const { name } of peers) this.#directory.consider(nsp, name)
-    this.#discovery.extend()
   }
 
   #setOpen(route: Route, open: readonly Endpoint[]): void {
@@ -214,23 +220,31 @@ export class Router<M, D> {
     const { state } = this.#cluster
     if (state === 'leaving' || state === 'closed') return
     const isAlone = state !== 'running' && this.#cluster.peers().length === 0
-    if (state === 'idle' && to === 'events') this.#startLosses.warnOfNoStart()
+    if (state === 'idle' && to === 'events') this.#bus.warnOnce('ROLLCALL_STATE', NOT_STARTED)
     // No client misses these, and each peer that joins gets the announcements.
     if (isAlone && (to !== 'events' || message.type === MessageType.FETCH_SOCKETS)) return
-    if (state === 'idle') return this.#startLosses.onDropped()
+    if (state === 'idle') return this.#bus.startLosses.onDropped()
     const uid = this.#routes.has(message.nsp) ? this.#uid : EMITTER_UID
     try {
       await this.#bus.publish(encode({ ...message, uid, version: VERSION } satisfies Envelope, onTooDeep), to)
-      if (isAlone) this.#startLosses.onPublished()
+      if (isAlone) void this.#watchStart()
     } catch (cause) {
-      if (isAlone) this.#startLosses.onDropped()
+      if (isAlone) this.#bus.startLosses.onDropped()
       this.report('a message was not sent to the other servers', cause)
     }
   }
 
+  /** Reports once if events were published, but the start ends before any server can learn that. */
+  async #watchStart(): Promise<void> {
+    if (this.#isWatchingStart || this.#cluster.state !== 'starting') return
+    this.#isWatchingStart = true
+    if (await this.#bus.startLosses.joined()) return
+    const problem = 'the start ended before the member had joined, so its events did not reach the other servers'
+    this.report(problem, await this.#cluster.closed)
+  }
+
   #connect(): () => void {
     const onJoin = (member: Member): void => {
-      this.#startLosses.onJoin()
       this.#consider([member])
       this.#announceAll({ member: member.name })
     }
@@ -241,6 +255,7 @@ export class Router<M, D> {
         this.#resynchronize(from)
         if (destination === 'events') this.#options.onGap({ from })
       },
+      onClosed: () => this.#directory.remove(() => true),
     })
     this.#cluster.on('join', onJoin).on('leave', onLeave)
     this.#directory.remove(({ member }) => this.#cluster.member(member) === undefined)

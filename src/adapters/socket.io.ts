@@ -88,11 +88,11 @@ export function createEmitter<M, D, Use extends string = 'call'>(
   cluster: Cluster<M, D>,
   options?: EmitterOptions,
 ): CallOrStub<Use, ClusterSocketIoEmitter, SocketIoEmitter>
-/** The same signature again: only for an overloaded function does the compiler accept a stub that returns a `SocketIoEmitter`. */
-export function createEmitter<M, D, Use extends string = 'call'>(
+/** The signature that stubs and `ReturnType` see. Its type parameters match the first's, so that a wrapper's are inferred. */
+export function createEmitter<M, D, _Use extends string = 'call'>(
   cluster: Cluster<M, D>,
   options?: EmitterOptions,
-): CallOrStub<Use, ClusterSocketIoEmitter, SocketIoEmitter>
+): SocketIoEmitter
 export function createEmitter<M, D>(cluster: Cluster<M, D>, options: EmitterOptions = {}): ClusterSocketIoEmitter {
   check(typeof cluster?.topic === 'function', 'the first argument must be a Cluster', 'createEmitter')
   check(typeof options === 'object' && options !== null, 'the options must be an object', 'createEmitter')

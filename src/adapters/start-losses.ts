@@ -1,63 +1,51 @@
 /**
- * Accounts for the events that a server emits before its member has joined. Usually topics do that: a server that is
- * listed only after a publish gets a gap. That leaves events that cannot be published yet, and a start that fails.
+ * Accounts for the events that a member emits before it has joined. Usually topics do that: a server that is listed
+ * only after a publish gets a gap. That leaves events that cannot be published yet, and a start that fails.
  */
-import { type Cluster, RollcallError } from '../index.ts'
-import type { Bus } from './bus.ts'
-
-/** No event tells that start() has resolved without a peer. */
-const CHECK_INTERVAL_MS = 1000
+import type { Cluster } from '../index.ts'
 
 export class StartLosses<M, D> {
   readonly #cluster: Cluster<M, D>
-  readonly #bus: Bus<M, D>
-  readonly #onFailedStart: (cause: unknown) => void
-  #hasWarned = false
+  readonly #publishLoss: () => void
   #owesGap = false
-  #isWatching = false
+  #joined: Promise<boolean> | undefined
 
-  /** `onFailedStart` is called once if events were published, but the start ended before any server could learn that. */
-  constructor(cluster: Cluster<M, D>, bus: Bus<M, D>, onFailedStart: (cause: unknown) => void) {
+  constructor(cluster: Cluster<M, D>, publishLoss: () => void) {
     this.#cluster = cluster
-    this.#bus = bus
-    this.#onFailedStart = onFailedStart
+    this.#publishLoss = publishLoss
   }
 
-  warnOfNoStart(): void {
-    if (this.#hasWarned) return
-    this.#hasWarned = true
-    const problem = "the cluster has not been started, so events and requests reach only this server's clients"
-    process.emitWarning(
-      new RollcallError('ROLLCALL_STATE', `Socket.IO adapter: ${problem}; call cluster.start() first`),
-    )
-  }
-
+  /** Publishes the loss at the first sign that the member can, so that topics spare the servers that are created later. */
   onDropped(): void {
+    if (this.#owesGap) return
     this.#owesGap = true
-  }
-
-  onPublished(): void {
-    if (this.#isWatching || this.#cluster.state !== 'starting') return
-    this.#isWatching = true
-    void this.#watch()
-  }
-
-  onJoin(): void {
-    if (this.#owesGap) this.#bus.markLoss('events')
-    this.#owesGap = false
-  }
-
-  async #watch(): Promise<void> {
-    const cluster = this.#cluster
-    while (cluster.state === 'starting') {
-      const hasJoined = await cluster
-        .waitFor(() => cluster.joined, { timeoutMs: CHECK_INTERVAL_MS })
-        .then(
-          () => true,
-          () => false,
-        )
-      if (hasJoined) return
+    const publish = (): void => {
+      this.#cluster.off('join', publish)
+      if (this.#owesGap) this.#publishLoss()
+      this.#owesGap = false
     }
-    if (cluster.state !== 'running') this.#onFailedStart(await cluster.closed)
+    this.#cluster.on('join', publish)
+    void started(this.#cluster).then(publish)
   }
+
+  /** True once the member has joined or start() has resolved. False if the member ends first, so that no server gets a gap. */
+  joined(): Promise<boolean> {
+    return (this.#joined ??= this.#watch())
+  }
+
+  async #watch(): Promise<boolean> {
+    const cluster = this.#cluster
+    // With the option `unref`, waitFor() would keep the process alive after the start.
+    const wait = new AbortController()
+    const hasJoined = cluster.waitFor(() => cluster.joined, { signal: wait.signal }).then(() => true)
+    const outcome = await Promise.race([hasJoined, started(cluster)]).catch(() => false)
+    wait.abort()
+    return outcome
+  }
+}
+
+/** No event tells that start() has resolved, but the first settled view follows it. False if the member ends first. */
+async function started<M, D>(cluster: Cluster<M, D>): Promise<boolean> {
+  for await (const _ of cluster.settled({ quietMs: 0 })) return true
+  return false
 }

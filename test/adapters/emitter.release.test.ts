@@ -67,6 +67,7 @@ it('Stubs of the emitter of 0.15 still compile', LIMIT, async () => {
     import { vi } from 'vitest'
     const stub: SocketIoEmitter = { of: () => stub, to: () => stub, in: () => stub, except: () => stub, emit: async () => {} }
     const returned: ReturnType<typeof createEmitter> = stub
+    const instantiated: ReturnType<typeof createEmitter<{ role: string }, unknown>> = stub
     const create: typeof createEmitter = () => stub
     const wrapper: typeof createEmitter = (cluster, options) => createEmitter(cluster, { ...options, topic: 'chat' })
     const double: typeof createEmitter = vi.fn(() => stub)

@@ -3,7 +3,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import fc from 'fast-check'
+import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished, vi } from 'vitest'
 import { createAdapter } from '../../src/adapters/socket.io.ts'
 import { Cluster } from '../../src/index.ts'
 import { ordinaryOptions, podName } from '../ordinary.ts'
@@ -13,7 +14,7 @@ import { installSocketIo } from './install.ts'
 const project = new Project()
 const installed = createRequire(join(project.folder, 'package.json'))
 const eventually = (get) => expect.poll(get, { timeout: 20_000 })
-const until = (test) => vi.waitUntil(test, 20_000)
+const until = (test) => vi.waitUntil(test, { timeout: 20_000, interval: 2 })
 
 beforeAll(() => installSocketIo(project.folder, 'socket.io-oldest@npm:socket.io@4.7.0'), LIMIT_MS)
 afterAll(() => project[Symbol.dispose]())
@@ -27,6 +28,7 @@ describe.each([
   ['socket.io', 'a function'],
   ['socket.io', 'a regular expression'],
   ['socket.io-oldest', 'a function'],
+  ['socket.io-oldest', 'a regular expression'],
 ])('With %s and %s as the parent, a namespace that is created again', (version, parent) => {
   async function serve(index, seeds = []) {
     const name = podName(index)
@@ -49,18 +51,19 @@ describe.each([
   /** One server with a middleware that the test lets each `slow` client pass, and the namespace on another server. */
   async function start() {
     const here = await serve(0)
-    const remote = (await serve(1, [here.cluster.self.address])).io.of('/doc-1')
+    const there = await serve(1, [here.cluster.self.address])
+    const remote = there.io.of('/doc-1')
     const sockets = new Map()
     const lookups = new Map()
-    here.io
+    const dynamic = here.io
       .of(PARENTS[parent])
       .use(({ handshake: { auth } }, next) => (auth.slow ? lookups.set(auth.name, next) : next()))
       .on('connection', (socket) => sockets.set(socket.handshake.auth.name, socket))
 
     /** A client acknowledges `who` with its name and the argument, unless that is `later`. */
-    async function open(name, slow = false) {
+    async function open(name, slow = false, { url } = here) {
       const options = { transports: ['websocket'], forceNew: true, reconnection: false, auth: { name, slow } }
-      const client = installed('socket.io-client').io(`${here.url}/doc-1`, options)
+      const client = installed('socket.io-client').io(`${url}/doc-1`, options)
       onTestFinished(() => client.close())
       const user = {
         heard: [],
@@ -86,7 +89,7 @@ describe.each([
     const second = await open('second', true)
     await first.close()
     await second.admit()
-    return { here, remote, open, second }
+    return { here, there, dynamic, remote, open, second }
   }
 
   async function expectServed(remote, users) {
@@ -117,6 +120,60 @@ describe.each([
     await expectServed(remote, { third })
     await third.close()
     await eventually(() => remote.adapter.serverCount()).toBe(1)
+  })
+
+  /** Each emits one event, and every user must hear exactly these. Each server's last event shows that no copy follows. */
+  async function expectHeardOnce(senders, servers, users) {
+    for (const [index, sender] of senders.entries()) sender.emit('edit', index)
+    for (const nsp of servers) nsp.emit('edit', 'end')
+    await until(() => users.every(({ heard }) => heard.filter((value) => value === 'end').length >= servers.length))
+    const expected = [...senders.keys(), ...servers.map(() => 'end')].map(String).toSorted()
+    for (const { heard } of users) expect(heard.splice(0).map(String).toSorted()).toEqual(expected)
+  }
+
+  it('gets each event of its parent once', async () => {
+    const { there, dynamic, remote, open, second } = await start()
+    const far = await open('far', false, there)
+    await eventually(() => remote.adapter.serverCount()).toBe(2)
+    const check = (...users) =>
+      expectHeardOnce([dynamic, dynamic.except('nobody')], [second.socket().nsp], [far, ...users])
+    await check(second)
+    const third = await open('third')
+    await check(second, third)
+    await second.close()
+    const fourth = await open('fourth')
+    await check(third, fourth)
+    await fourth.close()
+    await check(third)
+  })
+
+  it('gets each event once under random churn', { timeout: 120_000 }, async () => {
+    const { here, there, dynamic, remote, open, second } = await start()
+    const far = await open('far', false, there)
+    const [connected, waiting] = [[second], []]
+    const namespaces = new Set([second.socket().nsp])
+    here.io.on('new_namespace', (nsp) => namespaces.add(nsp))
+    const take = (users, pick) => users.splice(pick % users.length, 1)
+    const steps = {
+      connect: async (name) => connected.push(await open(name)),
+      wait: async (name) => waiting.push(await open(name, true)),
+      admit: (_name, pick) =>
+        Promise.all(take(waiting, pick).map((user) => user.admit().then(() => connected.push(user)))),
+      close: (_name, pick) => Promise.all(take(connected, pick).map((user) => user.close())),
+      // With a function as the parent, this would create a static namespace.
+      of: () => parent === 'a regular expression' && here.io.of('/doc-1'),
+    }
+    const seed = Date.now()
+    const step = fc.tuple(fc.constantFrom(...Object.keys(steps), 'close', 'close'), fc.nat())
+    onTestFailed(() => console.error(`seed ${seed}`))
+    for (const [index, [kind, pick]] of fc.sample(step, { seed, numRuns: 150 }).entries()) {
+      await steps[kind](`user ${index}`, pick)
+      if (connected.length === 0) continue
+      const earlier = [...namespaces].slice(-4)
+      const own = connected.map((user) => user.socket().nsp.except('nobody'))
+      const senders = [dynamic, dynamic.except('nobody'), remote, ...earlier, ...own]
+      await expectHeardOnce(senders, [earlier[0], remote], [far, ...connected])
+    }
   })
 
   it('serves a client that was in the middleware of a dropped one', async () => {

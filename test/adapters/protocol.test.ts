@@ -18,7 +18,7 @@ it('names its topics and cuts messages into parts as the page does', async () =>
     name,
     publish: async ([index, count, bytes]) => void published.push([name, index, count, bytes.length]),
   })
-  const bus = Bus.of({ topic }, 'socket.io')
+  const bus = Bus.of({ topic, closed: new Promise(() => {}) }, 'socket.io')
   await bus.publish(Buffer.alloc(512 * 1024 + 1), 'events')
   await bus.publish(Buffer.alloc(1), 'heartbeats')
   await bus.publish(Buffer.alloc(1), { member: 'a' })

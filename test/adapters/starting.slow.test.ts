@@ -1,3 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { DISCOVERY_MS } from '../../src/adapters/discovery.ts'
 import { createEmitter } from '../../src/adapters/socket.io.ts'
@@ -57,6 +60,31 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
     await town.run(3000)
     expect([fresh.main.heard, fresh.errors]).toEqual([[['one'], ['two']], []])
     for (const { gaps } of others) expect(gaps).toEqual([NEW])
+  })
+
+  it.each(['before start()', 'before a keys function has returned'])(
+    '%s is no gap for a later server',
+    async (when) => {
+      const first = serve(make(0, { thread, keys: async () => [ORDINARY_KEY] }))
+      if (when === 'before start()') first.main.emit('boot')
+      const started = first.cluster.start()
+      first.main.emit('boot')
+      await town.settled(started)
+      await town.run(3137)
+      const later = serve(make(9, { seeds: [first.cluster.self.address] }))
+      await town.settled(later.cluster.start())
+      await town.run(3000)
+      expect(later.gaps).toEqual([])
+    },
+  )
+
+  it('before start() is a gap although the server leaves as soon as it has started', async () => {
+    const others = await running(2)
+    const fresh = serve(make(9, { thread }))
+    fresh.main.emit('boot')
+    await town.settled(fresh.cluster.start().then(() => fresh.cluster.leave()))
+    await town.run(3000)
+    for (const { gaps } of others) expect(gaps).toContain(NEW)
   })
 
   it('before a keys function has returned gives an error and a gap', async () => {
@@ -172,6 +200,31 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
     expect(server.main.heard.length === 1 || server.gaps.includes(NEW)).toBe(true)
   })
 
+  it.each(['emit()', 'start()'])('from a job that awaits only %s and leaves arrives, or is a gap', async (awaited) => {
+    const servers = await running(3)
+    town.world.network.linkAll({ latencyMs: [20, 61] })
+    const job = make(9, { thread })
+    const [started, emitted] = [failureOf(job.start()), createEmitter(job).emit('early')]
+    await town.settled(Promise.all([emitted, (awaited === 'emit()' ? emitted : started).then(() => job.leave())]))
+    await town.run(20_000)
+    for (const { main, gaps } of servers) expect(main.heard.length === 1 || gaps.includes(NEW)).toBe(true)
+  })
+
+  it.each(['leave', 'close'])('from an emitter rejects if %s() cuts the join short', async (end) => {
+    const job = make(9, { thread, seeds: () => new Promise(() => {}) })
+    void failureOf(job.start())
+    const failure = failureOf(createEmitter(job).emit('lost'))
+    await town.run(1317)
+    await town.settled(job[end]())
+    expect(await town.settled(failure)).toMatchObject({ code: 'ROLLCALL_STATE' })
+  })
+
+  it('from an emitter resolves when start() does so without a peer', async () => {
+    const job = make(9, { thread, seeds: () => new Promise(() => {}) })
+    const calls = Promise.all([job.start(), createEmitter(job).emit('early')])
+    expect(await town.settled(calls)).toMatchObject([{ joined: false }, undefined])
+  })
+
   it('from an emitter rejects if the socket cannot be bound', async () => {
     await running(1)
     const job = make(9, { thread }, podName(0))
@@ -250,8 +303,18 @@ describe("A new server's first request", () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const acks = vi.fn()
     void fresh.main.emitWithAck({ timeout }).then(acks)
-    await vi.advanceTimersByTimeAsync(Math.max(0, timeout - 1))
+    await town.run(Math.max(0, timeout - 1))
+    await setImmediate()
     expect(acks).toHaveBeenCalledWith(names(9))
+    expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
+  })
+
+  it('does not wait for a worker that has long been silent', async () => {
+    await running(0, 1)
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    const fresh = serve(make(9))
+    await town.settled(fresh.cluster.start())
+    vi.advanceTimersByTime(15_137)
     expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
   })
 
@@ -289,6 +352,37 @@ it('A member with a server still warns of an end that the service does not handl
   const cause = await town.settled(cluster.closed)
   expect(cause).toMatchObject({ code: 'ROLLCALL_NAME_TAKEN' })
   expect(warnings.at(-1)).toMatchObject({ code: 'ROLLCALL_STATE', cause })
+})
+
+it('A member does not keep a closed server in memory', async () => {
+  setFlagsFromString('--expose-gc')
+  const cluster = make(0)
+  async function openAndClose() {
+    const { main, gaps } = serve(cluster)
+    main.emit('event')
+    await main.adapter.close()
+    return new WeakRef(gaps)
+  }
+  const servers = [await openAndClose()]
+  await town.settled(cluster.start())
+  servers.push(await openAndClose())
+  await town.run(137)
+  // A warning's stack refers to its caller.
+  vi.mocked(process.emitWarning).mockClear()
+  warnings = []
+  await setImmediate()
+  runInNewContext('gc')()
+  expect([cluster.state, ...servers.map((server) => server.deref())]).toEqual(['running', undefined, undefined])
+})
+
+it("An emitter warns once that it misses its own member's server", async () => {
+  const [{ cluster }] = await running(1)
+  await town.settled(createEmitter(cluster, { topic: 'other' }).emit('event'))
+  expect(warnings).toEqual([])
+  await town.settled(
+    Promise.all([createEmitter(cluster).disconnectSockets(true), createEmitter(cluster).emit('event')]),
+  )
+  expect(warnings).toMatchObject([{ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining("the server's io") }])
 })
 
 describe('Two servers on one Cluster', () => {
