@@ -28,7 +28,7 @@ export interface Pattern {
   /** Runs entry files in place of a service. `save` turns code into one, and takes the files that it imports. */
   program?(host: string, code: string, save: (code: string, imports?: Record<string, URL>) => URL): object
   /** Further options of the search. */
-  readonly property?: { readonly backends?: object; readonly rollout?: object }
+  readonly property?: { readonly backends?: object }
   readonly mistakes: Readonly<Record<string, Mistake>>
 }
 

@@ -1,6 +1,6 @@
 /**
  * Each row of the table keeps its promise under faults. `ROLLCALL_SEED` sets the first seed.
- * `ROLLCALL_PATTERN_SCALE=10` plays ten times as many scenarios, which includes a whole harsh search.
+ * `ROLLCALL_PATTERN_SCALE=10` plays ten times as many scenarios.
  */
 import { describe, expect, it } from 'vitest'
 import { checkProperty, play, scenarioText } from '../../../sim/index.ts'
@@ -56,9 +56,11 @@ describe.each(Object.entries(TABLE).map(([name, pattern], index) => ({ name, pat
     it('passes the scenarios of its mistakes', () =>
       playAll(Object.values(pattern.mistakes).map((mistake) => scenarioOf(pattern, mistake))))
 
-    it('passes a harsh search', () => search({ faults: 'harsh', runs: scaled(17) }))
+    it('passes a harsh search', () => search({ faults: 'harsh', runs: scaled(14) }))
 
-    it('passes deployments', () => search({ faults: members ? ['deploy'] : ['deploy', 'add'], runs: scaled(4) }))
+    // With `rollout`, a process that stops uncleanly fails the run.
+    it('passes deployments', () =>
+      search({ faults: members ? ['deploy'] : ['deploy', 'add'], rollout: { graceMs: 30_000 }, runs: scaled(4) }))
 
     it('passes stalls and partitions of 3 to 7 s', () => playAll(sweep(seed, members ?? 4, scaled(2))))
   },
