@@ -10,7 +10,7 @@ const measureLoad = () => 0.5
 
 // #region joined
 await cluster.start() // resolves even if no seed has replied
-await cluster.waitFor(() => cluster.joined)
+await cluster.waitFor((members) => cluster.joined && members.length > 1)
 // #endregion
 
 // #region connections

@@ -11,6 +11,8 @@ export interface Mistake {
   readonly edit: readonly [from: string | RegExp, to: string]
   /** A scenario that shows it, and that the unchanged code passes. */
   readonly steps: readonly Step[]
+  /** Of that scenario. Default: 1. */
+  readonly seed?: number
   readonly finds: RegExp
 }
 

@@ -39,4 +39,4 @@ export const TABLE: Readonly<Record<string, Pattern>> = {
   'A shutdown in steps': calls.shutdown,
 }
 
-export const scenarioOf = ({ members = 3 }: Pattern, { steps }: Mistake) => ({ seed: 1, members, steps })
+export const scenarioOf = ({ members = 3 }: Pattern, { seed = 1, steps }: Mistake) => ({ seed, members, steps })
