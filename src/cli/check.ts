@@ -21,6 +21,7 @@ import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
+import { CONNECTED_LEAD_MS } from './survey/exchange.ts'
 import { fetchPartitions, type Partitions } from './survey/fetch.ts'
 import { type BrokenLink, LINK_REMEDY, linkTexts } from './survey/links.ts'
 import { STRAGGLER_MS } from './survey/lists.ts'
@@ -43,7 +44,9 @@ const ASKED_AGAIN_MS = 250
 /** How often a member that has answered is asked whether long datagrams pass: at 20 % loss each way, one time in 2,700 all are lost. */
 const ASKED_LONG = 8
 /** A guess makes a member with the given options warn, so it waits until loss cannot explain the silence. */
-const GUESSED_AFTER_MS = { withoutKeys: 2500, defaultCluster: STRAGGLER_MS }
+const GUESSED_AFTER_MS = { withoutKeys: 2250, defaultCluster: STRAGGLER_MS }
+/** However short the patience is, one retry has time for its reply first. */
+const EARLIEST_GUESS_MS = 2 * ASKED_AGAIN_MS
 /** A clock that is ahead by less has no effect on anything. */
 const CLOCKS_AGREE_MS = 60_000
 
@@ -106,7 +109,7 @@ class Greeter implements AsyncDisposable {
 
   /**
    * The answer; a finding if the system reports that nobody can be there; undefined if nothing comes. `guessesAfterMs` says when
-   * each codec is first used, which is at the latest after half of the time.
+   * each codec is first used, unless half of the time is over sooner.
    */
   async greet(forMs: number, { padded = false, guessesAfterMs = [0] } = {}): Promise<Answer | Finding | undefined> {
     try {
@@ -120,20 +123,26 @@ class Greeter implements AsyncDisposable {
       return sendFailure(cause)
     }
     this.#wantsPadded = padded
-    const latestGuessMs = Math.max(ASKED_AGAIN_MS, forMs / 2)
+    const latestGuessMs = Math.max(EARLIEST_GUESS_MS, forMs / 2)
     let round = 0
     let again: Timer | undefined
+    let lead: Timer | undefined
     const ask = (): void => {
       again = this.#surroundings.timer(ASKED_AGAIN_MS, ask, { unref: false })
       const waitedMs = round++ * ASKED_AGAIN_MS
-      // A port may refuse once while its process starts. This hello goes first, since a host sends only a few ICMP errors at once.
-      if (waitedMs > 0 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
-      for (const [guess, afterMs] of guessesAfterMs.entries()) if (waitedMs >= Math.min(afterMs, latestGuessMs)) this.#send(guess, padded)
+      const sendPlain = (): void => {
+        for (const [guess, afterMs] of guessesAfterMs.entries()) if (waitedMs >= Math.min(afterMs, latestGuessMs)) this.#send(guess, padded)
+      }
+      // A port may refuse once while its process starts.
+      if (waitedMs === 0 || padded) return sendPlain()
+      lead = this.#surroundings.timer(CONNECTED_LEAD_MS, sendPlain, { unref: false })
+      this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
     }
     return new Promise((resolve) => {
       const over = stallTimer(this.#surroundings, forMs, () => this.#settle(undefined), { unref: false })
       this.#settle = (outcome) => {
         again?.cancel()
+        lead?.cancel()
         over.cancel()
         resolve(outcome)
       }

@@ -7,6 +7,7 @@ import { realSurroundings } from '../net/surroundings.ts'
 import type { Surroundings } from '../surroundings.ts'
 import type { Shared } from './observer.ts'
 import { BRIEF_GRACE_MS, BRIEF_LINK_WITNESSES, resolveAll } from './survey/fetch.ts'
+import { OLDEST_ASKED } from './survey/lists.ts'
 import { omittedBy } from './survey/unreached.ts'
 import type { Sides } from './survey/sides.ts'
 import { type Survey, survey } from './survey/survey.ts'
@@ -26,7 +27,6 @@ export interface Removal {
 const RECENT_MS = 3_600_000
 const MOST_SHOWN = 10
 
-const FIRST_ASKED = 3
 const PATIENCE_MS = 1500
 
 interface Recent {
@@ -51,13 +51,10 @@ export async function fetchRemovals(
   const asked = observer
     .members()
     .toSorted((one, other) => hasReplied(other.name) - hasReplied(one.name) || one.startedAtMs - other.startedAtMs)
-    .slice(0, FIRST_ASKED)
+    .slice(0, OLDEST_ASKED)
     .map(({ host, port }) => ({ host, port }))
   const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs: BRIEF_GRACE_MS, surroundings }
-  const found = await survey([...asked.map((address) => [address]), ...seeds], {
-    ...options,
-    linkWitnesses: BRIEF_LINK_WITNESSES,
-  })
+  const found = await survey(seeds, { ...options, peers: asked, linkWitnesses: BRIEF_LINK_WITNESSES })
   const { accounts, sides, brokenLinks, unreached } = found
   return {
     removals: accounts.length === 0 ? undefined : removalsOf(found),

@@ -19,6 +19,8 @@ import { type Account, isRemoval, type Observation } from './observation.ts'
 
 export interface AccountOptions extends ListOptions {
   readonly surroundings: Surroundings
+  /** Members that a survey asks like seeds, but for which it waits only `graceMs`. */
+  readonly peers?: readonly Address[]
   /** How long a survey waits for the other members once one has replied. */
   readonly graceMs?: number
   /** How many members are asked only for their broken links. */

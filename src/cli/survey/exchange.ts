@@ -3,6 +3,12 @@ import type { Address } from '../../protocol/types.ts'
 import { stallTimer } from '../../runtime/stall-timer.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 
+/**
+ * How long plain datagrams wait after a connected one, which leaves asynchronously. A host sends only six ICMP errors at once and
+ * then one a second, and a plain datagram would waste one. From a nearby host, the refusal ends the request before that.
+ */
+export const CONNECTED_LEAD_MS = 20
+
 type TimerName = 'retry' | 'attempt' | 'timeout' | 'shortened'
 
 export class Exchange {

@@ -91,7 +91,7 @@ export async function fetchPartitions(
   const options = { cluster, keys, surroundings, patienceMs: graceMs, linkWitnesses: BRIEF_LINK_WITNESSES }
   const [{ requests, hasSilentMember }] = await Promise.all([
     askForLinks(witnesses, options),
-    lists.askRemoved([], graceMs),
+    lists.askOldest(graceMs).then(() => lists.askRemoved([], lists.allowForDistance(BRIEF_GRACE_MS))),
   ])
   await lists.checkReach(hasSilentMember)
   const { claims, sides, unreached } = lists.membership()

@@ -6,14 +6,14 @@ import { randomBytes } from 'node:crypto'
 import { newRing } from '../../cluster/keys.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
 import { ListClient } from '../../protocol/lists/list-client.ts'
-import { REQUEST_ATTEMPTS } from '../../protocol/lists/session.ts'
+import { REQUEST_ATTEMPTS, type Want } from '../../protocol/lists/session.ts'
 import type { Address, Claim, Instant, Life, Message, Nonce } from '../../protocol/types.ts'
 import type { Surroundings } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import type { RingKey } from '../../wire/key-ring.ts'
 import { newSender } from '../targets.ts'
-import { Exchange } from './exchange.ts'
+import { CONNECTED_LEAD_MS, Exchange } from './exchange.ts'
 
 export interface ListOptions {
   readonly cluster: string
@@ -28,6 +28,9 @@ export interface ListOptions {
 
 /** `vacant`: nothing listens on that port. */
 export type ListResult = readonly Claim[] | 'vacant' | 'silent'
+
+/** A seed may be about to start, so its port is checked only after a while. A `peer` is known from a list or a history. */
+export type Role = 'seed' | 'peer'
 
 /** One way to encrypt the handshake. */
 interface Attempt {
@@ -61,13 +64,15 @@ export class ListRequest {
   #isShortened = false
   #beganAt = 0
   #attemptsInUse = 0
-  #round = 0
+  #checksPort: boolean
+  #lastWant: { readonly want: Want; readonly at: Instant } | undefined
   #download: { readonly attempt: Attempt; readonly client: ListClient } | undefined
   #result: ListResult | undefined
 
-  constructor(to: Address, { cluster, keys, patienceMs, onlyActiveKey, surroundings }: ListOptions) {
+  constructor(to: Address, role: Role, { cluster, keys, patienceMs, onlyActiveKey, surroundings }: ListOptions) {
     this.#surroundings = surroundings ?? realSurroundings()
     this.to = to
+    this.#checksPort = role === 'peer'
     this.#patienceMs = patienceMs
     this.#exchange = new Exchange(to, this.#surroundings)
     const orders = keys.map((active) => [active, ...keys.filter((key) => key !== active)])
@@ -104,14 +109,27 @@ export class ListRequest {
 
   #addAttempt(): void {
     if (this.responder !== undefined) return
-    if (++this.#attemptsInUse < this.#attempts.length)
-      this.#exchange.after('attempt', this.#stepMs(NEXT_ATTEMPT_MS), () => this.#addAttempt())
-    this.#retry()
+    const hasMore = ++this.#attemptsInUse < this.#attempts.length
+    if (hasMore || !this.#checksPort)
+      this.#exchange.after('attempt', this.#stepMs(NEXT_ATTEMPT_MS), () => {
+        this.#checksPort = true
+        this.#addAttempt()
+      })
+    // Retries before the port is checked use up ICMP errors. That is worth it only to keep a loss from adding an attempt.
+    if (hasMore || this.#checksPort) this.#retry()
+    else this.#advance()
   }
 
   #retry(): void {
+    if (!this.#checksPort || this.responder !== undefined) return this.#advanceAndRetry(RETRY_MS)
+    const hello = this.#hello(this.#attempts[0] as Attempt, this.#connectedNonce)
+    this.#exchange.sendConnected(hello, () => this.#settle('vacant'))
+    this.#exchange.retryAfter(CONNECTED_LEAD_MS, () => this.#advanceAndRetry(RETRY_MS - CONNECTED_LEAD_MS))
+  }
+
+  #advanceAndRetry(afterMs: number): void {
     this.#advance()
-    this.#exchange.retryAfter(this.#stepMs(RETRY_MS), () => this.#retry())
+    this.#exchange.retryAfter(this.#stepMs(afterMs), () => this.#retry())
   }
 
   /** A short patience must still leave time for every attempt. */
@@ -131,21 +149,28 @@ export class ListRequest {
       const claims = client.findings.updates.map(({ claim }) => claim)
       return this.#settle(attempt.isEncrypted || claims.some(sendsPlaintext) ? claims : 'silent')
     }
-    const want = client.next(this.#surroundings.now() as Instant)
-    if (want === 'given-up') this.#settle('silent')
-    else if (want !== undefined) this.#exchange.send(this.#encode(attempt, want))
+    const want = this.#nextWant(client)
+    if (want !== undefined) this.#exchange.send(this.#encode(attempt, want))
+  }
+
+  /** The client gives up after a few tries, but still takes pages. Only the patience ends this request. */
+  #nextWant(client: ListClient): Want | undefined {
+    const now = this.#surroundings.now() as Instant
+    const next = client.next(now)
+    const last = this.#lastWant
+    const repeated = last !== undefined && now - last.at >= PAGE_RETRY_MS ? last.want : undefined
+    const want = next === 'given-up' ? repeated : next
+    if (want !== undefined) this.#lastWant = { want, at: now }
+    return want
   }
 
   #sendHellos(): void {
-    const hello = (attempt: Attempt, nonce: Nonce): Uint8Array =>
-      this.#encode(attempt, { kind: 'hello', nonce, purpose: 'observe' })
-    // A host sends only a few ICMP errors at once. So this hello goes first, and leaves some for other requests.
-    if (++this.#round % 2 === 0)
-      this.#exchange.sendConnected(hello(this.#attempts[0] as Attempt, this.#connectedNonce), () =>
-        this.#settle('vacant'),
-      )
     for (const attempt of this.#attempts.slice(0, this.#attemptsInUse))
-      this.#exchange.send(hello(attempt, attempt.nonce))
+      this.#exchange.send(this.#hello(attempt, attempt.nonce))
+  }
+
+  #hello(attempt: Attempt, nonce: Nonce): Uint8Array {
+    return this.#encode(attempt, { kind: 'hello', nonce, purpose: 'observe' })
   }
 
   #encode({ codec }: Attempt, message: Message): Uint8Array {
@@ -173,7 +198,7 @@ export class ListRequest {
         this.#download = { attempt, client: new ListClient({ partner, settings, now }) }
       } else if (message.kind !== 'page' || !this.#download?.client.take(message, updates, now)) continue
       this.#awaitReply()
-      return this.#advance()
+      return this.#retry()
     }
   }
 }

@@ -1,8 +1,16 @@
 /** The part of a survey that all commands share: it downloads member lists, and keeps each one. */
 import { realSurroundings } from '../../net/surroundings.ts'
 import { saysLiving } from '../../protocol/members/precedence.ts'
-import { type Address, addressText, type Claim, type Instance, isLoopback, sameAddress } from '../../protocol/types.ts'
-import { type ListOptions, ListRequest } from './list-request.ts'
+import {
+  type Address,
+  addressText,
+  type Claim,
+  type Instance,
+  isLoopback,
+  sameAddress,
+  startOf,
+} from '../../protocol/types.ts'
+import { type ListOptions, ListRequest, type Role } from './list-request.ts'
 import { unreachedBy } from './reach.ts'
 import { compareLists, type MemberList, type Membership } from './sides.ts'
 
@@ -11,6 +19,9 @@ export const STRAGGLER_MS = 1500
 
 /** One reply is enough to reveal a side. */
 const MOST_FAILED_ASKED = 16
+
+/** How many of the oldest members are asked for the removals that younger seeds have missed. */
+export const OLDEST_ASKED = 3
 
 /** How many members ping their peers, and how many each. Health checks must not load a large cluster. */
 const MOST_PINGING = 16
@@ -45,11 +56,35 @@ export class ListSurvey {
     return compareLists(this.#ofSeeds, this.#ofRemoved, surroundings.wallClock(), this.#silences)
   }
 
-  /** After the first reply, the other seeds have `graceMs` for theirs. */
-  async askSeeds(seeds: readonly Address[], graceMs?: number): Promise<readonly MemberList[]> {
-    const lists = await this.#download(this.#requests(seeds, this.#options), graceMs)
-    this.#ofSeeds.push(...lists)
-    return lists
+  /** Waits for each seed as long as the patience allows. */
+  async askSeeds(seeds: readonly Address[]): Promise<readonly MemberList[]> {
+    return this.#download(this.#requests(seeds, 'seed'), this.#ofSeeds)
+  }
+
+  /** After the first list, the other seeds have {@link STRAGGLER_MS} for their first reply, and the `peers` have `graceMs`. */
+  async askSeedsAndPeers(
+    seeds: readonly Address[],
+    peers: readonly Address[],
+    graceMs: number,
+  ): Promise<readonly MemberList[]> {
+    const others = peers.filter((peer) => !seeds.some((seed) => sameAddress(seed, peer)))
+    const [toSeeds, toPeers] = [this.#requests(seeds, 'seed'), this.#requests(others, 'peer')]
+    return this.#download([...toPeers, ...toSeeds], this.#ofSeeds, () => {
+      for (const request of toSeeds) request.giveUpUnlessAnswered(STRAGGLER_MS)
+      for (const request of toPeers) request.giveUpUnlessAnswered(graceMs)
+    })
+  }
+
+  /** A list has only the removals since its owner joined. So this asks members that are older than every seed, like seeds. */
+  async askOldest(withinMs: number): Promise<void> {
+    const oldestSeed = Math.min(...this.#ofSeeds.map(({ owner }) => startOf(owner)))
+    const older = this.membership().claims.filter((claim) => saysLiving(claim) && startOf(claim) < oldestSeed)
+    const oldest = older.sort((one, other) => startOf(one) - startOf(other)).slice(0, OLDEST_ASKED)
+    await this.#askBriefly(
+      oldest.map(({ address }) => address),
+      withinMs,
+      this.#ofSeeds,
+    )
   }
 
   /**
@@ -60,12 +95,7 @@ export class ListSurvey {
     const { claims } = this.membership()
     const failed = failedAmong(claims).slice(0, MOST_FAILED_ASKED)
     const addresses = [...further.filter(isFreeAmong(claims)), ...failed.map(({ address }) => address)]
-    const patienceMs = Math.min(this.#options.patienceMs, STRAGGLER_MS)
-    const requests = this.#requests(addresses, { ...this.#options, patienceMs })
-    for (const request of requests) request.giveUpUnlessAnswered(withinMs)
-    const lists = await this.#download(requests)
-    this.#ofRemoved.push(...lists)
-    return lists
+    return this.#askBriefly(addresses, withinMs, this.#ofRemoved)
   }
 
   /** Lengthens a wait that suits a LAN. If the members that have replied are far away, their peers probably are too. */
@@ -107,24 +137,31 @@ export class ListSurvey {
     await Promise.all([...byOwner.values()].slice(0, MOST_PINGING).map(ask))
   }
 
-  /** One for each address that has not been asked yet. */
-  #requests(addresses: readonly Address[], options: ListOptions): readonly ListRequest[] {
-    return [...new Map(addresses.map((address) => [addressText(address), address]))]
-      .filter(([text]) => !this.outcomes.has(text))
-      .map(([, address]) => new ListRequest(address, options))
+  #askBriefly(peers: readonly Address[], withinMs: number, into: MemberList[]): Promise<MemberList[]> {
+    const requests = this.#requests(peers, 'peer', Math.min(this.#options.patienceMs, STRAGGLER_MS))
+    for (const request of requests) request.giveUpUnlessAnswered(withinMs)
+    return this.#download(requests, into)
   }
 
-  async #download(requests: readonly ListRequest[], graceMs?: number): Promise<MemberList[]> {
+  /** One for each address that has not been asked yet. */
+  #requests(addresses: readonly Address[], role: Role, patienceMs = this.#options.patienceMs): readonly ListRequest[] {
+    return [...new Map(addresses.map((address) => [addressText(address), address]))]
+      .filter(([text]) => !this.outcomes.has(text))
+      .map(([, address]) => new ListRequest(address, role, { ...this.#options, patienceMs }))
+  }
+
+  async #download(requests: readonly ListRequest[], into: MemberList[], onList?: () => void): Promise<MemberList[]> {
     const lists = await Promise.all(
       requests.map(async (request) => {
         const outcome = await outcomeOf(request)
         this.outcomes.set(addressText(request.to), outcome)
         if (request.roundTripMs !== undefined) this.#roundTripsMs.set(addressText(request.to), request.roundTripMs)
         if (typeof outcome === 'string') return []
-        if (graceMs !== undefined) for (const other of requests) other.giveUpUnlessAnswered(graceMs)
+        onList?.()
         return [outcome]
       }),
     )
+    into.push(...lists.flat())
     return lists.flat()
   }
 }

@@ -90,7 +90,8 @@ class Surveyor {
 
   async run(seeds: SeedAddresses): Promise<Survey> {
     const asked = firstOfBoth(seeds.flat(), MOST_SEEDS)
-    const ofSeeds = await this.#lists.askSeeds(asked, this.#graceMs)
+    const { peers = [] } = this.#options
+    const ofSeeds = await this.#lists.askSeedsAndPeers(asked, peers, this.#graceMs)
     this.#graceMs = this.#lists.allowForDistance(this.#graceMs)
     const witnessed = this.#askWitnesses(ofSeeds)
     const unasked = this.#lists.membership().claims.filter(({ name }) => !this.#asked.has(name))
@@ -102,7 +103,7 @@ class Surveyor {
     const expected = seeds
       .flatMap((ofSeed) => inUsedFamilies(ofSeed, this.#lists))
       .filter((each) => asked.includes(each))
-    return this.#result(expected.map(addressText), requests)
+    return this.#result([...peers, ...expected].map(addressText), requests)
   }
 
   #result(seeds: readonly string[], linkRequests: readonly AccountRequest[]): Survey {

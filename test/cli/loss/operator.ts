@@ -20,10 +20,21 @@ export interface Setting {
 /** The commands copy their surroundings, which would lose the methods of a class. */
 function surroundingsOf(sim: Simulation) {
   const host = sim.surroundingsOf(OPERATOR)
+  // As on real sockets, a connected datagram leaves after the plain ones of the same turn.
+  const bind = async (...given: Parameters<typeof host.bind>) => {
+    const transport = await host.bind(...given)
+    const sendConnected = transport.sendConnected.bind(transport)
+    transport.sendConnected = (...sent) => void host.timer(1, () => sendConnected(...sent), { unref: false })
+    return transport
+  }
   const methods = Object.getOwnPropertyNames(Object.getPrototypeOf(host)).filter(
     (name) => typeof Object.getOwnPropertyDescriptor(Object.getPrototypeOf(host), name)?.value === 'function',
   )
-  return { randomness: host.randomness, ...Object.fromEntries(methods.map((name) => [name, host[name].bind(host)])) }
+  return {
+    randomness: host.randomness,
+    ...Object.fromEntries(methods.map((name) => [name, host[name].bind(host)])),
+    bind,
+  }
 }
 
 export class Operator implements AsyncDisposable {
@@ -68,7 +79,7 @@ export class Operator implements AsyncDisposable {
     return operator
   }
 
-  /** `seeds` are names of members. The key comes from `ROLLCALL_KEY`. */
+  /** `seeds` are names of members, each with an optional `:port`. The key comes from `ROLLCALL_KEY`. */
   async run(words: readonly string[], seeds: readonly string[] = [SEED], isLost: Loss = () => false) {
     const { sim } = this
     const beganMs = sim.now
@@ -81,14 +92,18 @@ export class Operator implements AsyncDisposable {
     }
     const flags = words.includes('--cluster') ? [] : ['--cluster', 'shop']
     const status = await sim.settle(
-      runProgram(ROLLCALL, [...words, ...seeds.map((name) => hostOf(sim, name)), ...flags], {
-        output: { write: (text) => (run.output += text) },
-        errors: { write: (text) => (run.errors += text) },
-        program: 'rollcall',
-        now: () => sim.now,
-        interruption: () => new AbortController().signal,
-        surroundings: surroundingsOf(sim),
-      }),
+      runProgram(
+        ROLLCALL,
+        [...words, ...seeds.map((seed) => seed.replace(/^[^:]+/, (name) => hostOf(sim, name))), ...flags],
+        {
+          output: { write: (text) => (run.output += text) },
+          errors: { write: (text) => (run.errors += text) },
+          program: 'rollcall',
+          now: () => sim.now,
+          interruption: () => new AbortController().signal,
+          surroundings: surroundingsOf(sim),
+        },
+      ),
     )
     const tookMs = sim.now - beganMs
     this.#onPacket = undefined

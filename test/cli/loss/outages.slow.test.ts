@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { survey } from '../../../src/cli/keys/survey.ts'
 import { seedOf } from '../../../src/cli/targets.ts'
 import { resolveOptions } from '../../../src/cluster/options.ts'
-import { ORDINARY_KEY } from '../../ordinary.ts'
+import { ORDINARY_KEY, podName } from '../../ordinary.ts'
 import { hostOf, OPERATOR } from '../../programs/why/ask.ts'
 import { Operator, PEER, SEED, THIRD } from './operator.ts'
 
@@ -11,10 +11,13 @@ beforeEach(() => void vi.stubEnv('ROLLCALL_KEY', ORDINARY_KEY))
 afterEach(() => vi.unstubAllEnvs())
 
 const COMMANDS = [['check'], ['members'], ['history'], ['why', THIRD]]
+const NEWCOMER = podName(3)
 const SPLIT = 'The cluster is split'
 
 /** Loses the first `count` datagrams that match. */
 const first = (count, matches) => (packet) => matches(packet) && count-- > 0
+
+const closedPorts = (count) => Array.from({ length: count }, (_, index) => `${SEED}:${7391 + index}`)
 
 describe.each(COMMANDS)('%s', (...words) => {
   it('gets the list of a seed whose first reply goes to the connected socket', async () => {
@@ -31,6 +34,24 @@ describe.each(COMMANDS)('%s', (...words) => {
     expect((await operator.run(words, [SEED], isLost)).text).toContain(SPLIT)
   })
 
+  it('names a split that is older than its seed', async () => {
+    await using operator = await Operator.beside({ state: 'split' })
+    const { sim } = operator
+    sim.add(NEWCOMER)
+    sim.cut([NEWCOMER], [THIRD], { both: true })
+    await sim.runUntil(() => sim.cluster(NEWCOMER).size === 3)
+    await sim.run(3170)
+    expect((await operator.run(words, [NEWCOMER])).text).toContain(SPLIT)
+  })
+
+  it.each([
+    [[SEED], { [SEED]: 510, [THIRD]: 530 }],
+    [[SEED, THIRD], { [THIRD]: 1130 }],
+  ])('waits for a far seed beside a near member (%#)', async (seeds, roundTripsMs) => {
+    await using operator = await Operator.beside({ state: 'split', roundTripsMs })
+    expect((await operator.run(words, seeds)).text).toContain(SPLIT)
+  })
+
   it('names a split from far away', async () => {
     const roundTripsMs = { [SEED]: 810, [PEER]: 830, [THIRD]: 990 }
     await using operator = await Operator.beside({ state: 'split', roundTripsMs, options: { profile: 'wan' } })
@@ -38,7 +59,66 @@ describe.each(COMMANDS)('%s', (...words) => {
   })
 })
 
+describe('history', () => {
+  it('waits for a seed that opens its port within half a second', async () => {
+    await using operator = await Operator.beside({ state: 'crashed' })
+    const { sim } = operator
+    sim.at(sim.now + 430, () => sim.restart(THIRD))
+    expect(await operator.run(['history'], [THIRD])).toMatchObject({ status: 'passed' })
+  })
+
+  it('finds three closed ports of one host at once', async () => {
+    await using operator = await Operator.beside()
+    const { status, tookMs } = await operator.run(['history'], closedPorts(3))
+    expect(status).toBe('unreached')
+    expect(tookMs).toBeLessThan(550)
+  })
+
+  it('waits for a seed that stalls after its first reply', async () => {
+    await using operator = await Operator.beside()
+    const { sim } = operator
+    sim.at(sim.now + 0.6, () => sim.pause(SEED, 3170))
+    const { status, tookMs } = await operator.run(['history', '--patience', '10s'])
+    expect([status, tookMs > 3170]).toEqual(['passed', true])
+  })
+
+  it.each([
+    [4130, 'passed'],
+    [Infinity, 'unreached'],
+  ])('requests a list until the patience ends (outage: %d ms)', async (outageMs, expected) => {
+    await using operator = await Operator.beside()
+    const isLost = ({ kind }, _, elapsedMs) => kind === 'want' && elapsedMs < outageMs
+    const { status, tookMs } = await operator.run(['history'], [SEED], isLost)
+    expect(status).toBe(expected)
+    expect(tookMs).toBeLessThan(5100)
+  })
+})
+
 describe('check', () => {
+  it.each([2, 4])('finds %d closed ports of one host', async (count) => {
+    await using operator = await Operator.beside()
+    const { text } = await operator.run(['check'], closedPorts(count))
+    expect(text.match(/nothing is listening on this port/g)).toHaveLength(count)
+  })
+
+  it.each([
+    ['a lost hello', {}, 2],
+    ['a round trip of 310 ms', { [SEED]: 310 }, 0],
+  ])('makes no guess because of %s, however short the patience', async (_, roundTripsMs, lost) => {
+    await using operator = await Operator.beside({ roundTripsMs })
+    const isLost = first(lost, ({ kind }) => kind === 'hello')
+    const { text, warnings } = await operator.run(['check', '--patience', '500ms'], [SEED], isLost)
+    expect([warnings, text]).toEqual([[], expect.stringContaining('a member replied good')])
+  })
+
+  it('names a split of over an hour only if it has a seed on each side', async () => {
+    await using operator = await Operator.beside({ state: 'split' })
+    await operator.sim.run(3_670_000)
+    expect((await operator.run(['check'])).text).toContain('the full list of 2 members')
+    expect((await operator.run(['check'], [SEED, THIRD])).text).toContain(SPLIT)
+    for (const command of ['members', 'history']) expect((await operator.run([command])).text).toContain(SPLIT)
+  })
+
   it('calls the list full if the port of a removed member is closed', async () => {
     await using operator = await Operator.beside({ state: 'crashed' })
     const { text, tookMs } = await operator.run(['check'])
@@ -60,13 +140,8 @@ describe('check', () => {
   it('keeps waiting for a far side whose only reply in time goes to the connected socket', async () => {
     await using operator = await Operator.beside({ state: 'split', roundTripsMs: { [THIRD]: 220 } })
     let hellos = 0
-    const isLost = ({ kind, to }) => kind === 'hello' && to === THIRD && [0, 2].includes(hellos++)
+    const isLost = ({ kind, to }) => kind === 'hello' && to === THIRD && [1, 3].includes(hellos++)
     expect((await operator.run(['check'], [SEED], isLost)).text).toContain(SPLIT)
-  })
-
-  it('waits for a far side that is given as a seed', async () => {
-    await using operator = await Operator.beside({ state: 'split', roundTripsMs: { [THIRD]: 1130 } })
-    expect((await operator.run(['check'], [SEED, THIRD])).text).toContain(SPLIT)
   })
 
   it('notes a removed member that replies, but whose list never arrives', async () => {
@@ -116,10 +191,10 @@ describe('check', () => {
   })
 
   it.each([
-    ['without keys', { keys: [] }, '5s', 'its members have no keys', 2500],
-    ['without keys', { keys: [] }, '1m', 'its members have no keys', 2500],
+    ['without keys', { keys: [] }, '5s', 'its members have no keys', 2490],
+    ['without keys', { keys: [] }, '1m', 'its members have no keys', 2490],
     ['without keys', { keys: [] }, '600ms', 'its members have no keys', 600],
-    ['with the default name', { cluster: undefined }, '5s', 'they use the default cluster name', 1500],
+    ['with the default name', { cluster: undefined }, '5s', 'they use the default cluster name', 1520],
   ])('recognises a cluster %s (%j, patience: %s)', async (_, options, patience, finding, afterMs) => {
     await using operator = await Operator.beside({ options })
     const { text, status, tookMs } = await operator.run(['check', '--patience', patience])
