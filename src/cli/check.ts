@@ -139,7 +139,8 @@ class Greeter implements AsyncDisposable {
       this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
     }
     return new Promise((resolve) => {
-      const over = stallTimer(this.#surroundings, forMs, () => this.#settle(undefined), { unref: false })
+      // A round that begins just at the end may be the first with guesses, so a nearby member still gets to answer it.
+      const over = stallTimer(this.#surroundings, forMs + 2 * CONNECTED_LEAD_MS, () => this.#settle(undefined), { unref: false })
       this.#settle = (outcome) => {
         again?.cancel()
         lead?.cancel()

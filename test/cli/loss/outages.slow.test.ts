@@ -193,7 +193,7 @@ describe('check', () => {
   it.each([
     ['without keys', { keys: [] }, '5s', 'its members have no keys', 2490],
     ['without keys', { keys: [] }, '1m', 'its members have no keys', 2490],
-    ['without keys', { keys: [] }, '600ms', 'its members have no keys', 600],
+    ['without keys', { keys: [] }, '500ms', 'its members have no keys', 520],
     ['with the default name', { cluster: undefined }, '5s', 'they use the default cluster name', 1520],
   ])('recognises a cluster %s (%j, patience: %s)', async (_, options, patience, finding, afterMs) => {
     await using operator = await Operator.beside({ options })
