@@ -4,6 +4,7 @@
  * hold recent metadata.
  */
 import type { Member } from '../../../src/client/member.ts'
+import { isBytes } from '../../../src/input/realm.ts'
 import { holdsMetadata, type MetadataTest } from '../../simulation/agreement.ts'
 import type { HostMember } from '../../simulation/host-member.ts'
 import type { Simulation } from '../../simulation/simulation.ts'
@@ -80,7 +81,8 @@ export class ProgramConvergence<S, M> {
   /** Each process has its own `readMetadata`, with its own classes and perhaps of another version, so the results may differ. */
   #isStale(listed: Member<M>, observer: HostMember<M>, subject: HostMember<M>): boolean {
     if ((observer.options.readMetadata ?? subject.options.readMetadata) !== undefined) return false
-    return this.#isRecent !== undefined && !holdsMetadata(listed, subject, this.#isRecent)
+    if (this.#isRecent === undefined || holdsMetadata(listed, subject, this.#isRecent)) return false
+    return !hasBytes(listed.metadata)
   }
 
   #roster(): string {
@@ -95,6 +97,11 @@ export class ProgramConvergence<S, M> {
       return member?.running === true && member.cluster.state !== 'idle' ? [member] : []
     })
   }
+}
+
+/** They are the only part of metadata that is not frozen, so a program may have changed them in place. */
+function hasBytes(value: unknown): boolean {
+  return isBytes(value) || (typeof value === 'object' && value !== null && Object.values(value).some(hasBytes))
 }
 
 /** It may reject others on purpose. */

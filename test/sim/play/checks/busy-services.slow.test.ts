@@ -151,3 +151,9 @@ it('A program passes although its readMetadata gives each process another result
   const options = KINDS.program(HABITS.metadata, 930, {}, 'readMetadata: (raw) => ({ ...raw, readAtMs: Date.now() })')
   expect((await play(split(3, 1), options)).outcome).toEqual({ ok: true })
 })
+
+it("A program passes although it sorts the bytes of its peers' metadata in place", async () => {
+  const sort = '(cluster) => cluster.peers().forEach(({ metadata }) => metadata.shards[0].sort())'
+  const options = KINDS.program(sort, 930, {}, 'metadata: { shards: [Buffer.from([3, 1, 2])] }')
+  expect((await play(split(3, 1), options)).outcome).toEqual({ ok: true })
+})
