@@ -355,6 +355,12 @@ describe('A replica that ends unasked and stays down', () => {
       ['that never listened, with a letter', ['web-a', 'web-b', 'web-c'], undefined, DONE, true],
       ['that never listened, in a lettered zone', NUMBERED, byLetter, FLUSHES, true],
       ['that never listened, and logged an error', ['alpha', 'beta', 'gamma'], byName, FLUSHES, true],
+      ['in a pod', ['web-7d9f8b6c5-x2kqz', 'web-7d9f8b6c5-p9zrt', 'web-5c8d7-bnmzw'], byName, DONE, true],
+      ['in a region', ['app-eu', 'app-us', 'app-ap'], byName, DONE, true],
+      ['in a region that comes first', ['eu-app', 'us-app', 'ap-app'], undefined, DONE, true],
+      ['in a container', ['3f2a9bc1d0e4', 'b71cafe209d3', '9e0d44ab17fc'], undefined, DONE, true],
+      ['that shows no sign of a role', ['alpha', 'beta', 'gamma'], undefined, 'process.exit()', true],
+      ['with its role in an argument', ROLES, (name) => ({ argv: [`--role=${name}`] }), 'process.exit()', false],
       ['with its role in a variable', ROLES, byName, DONE, false],
       ['with its role in its host name', ROLES, undefined, DONE, false],
       ['with a role, after a retry', ROLES, byName, `console.error(new Error('busy')); ${DONE}`, false],
@@ -362,6 +368,15 @@ describe('A replica that ends unasked and stays down', () => {
       const program = programOf(`if (host === '${names[1]}') { ${source} } else ${LISTENS}`, settings)
       expect((await play({ ...scenarioOf(), names }, { program })).outcome).toEqual({ ok: true })
       expect(warnings).toEqual(isLost ? [expect.stringContaining(`${names[1]} exited with code 0 without`)] : [])
+    })
+
+    it.each([
+      ['a job, if only one of the others listens', LISTENS, []],
+      ['a replica, if all are only members', '', [expect.stringContaining('migrate exited with code 0 without')]],
+    ])('a named member is %s', async (_, api, expected) => {
+      const program = programOf(`if (host === 'migrate') { ${DONE} } else if (host === 'api') { ${api} }`, byName)
+      const { outcome } = await play({ ...scenarioOf(), names: ROLES }, { program })
+      expect([outcome, warnings]).toEqual([{ ok: true }, expected])
     })
 
     it.each(['restart', 'vanish'])('a program whose predecessor listened until a %s', async (fault) => {
