@@ -1,6 +1,5 @@
 /** Shortens rollcall's own errors for a label. Their advice is for a real deployment, and would crowd out what happened. */
 import { errorChain, fieldOf } from '../../src/thrown.ts'
-import { errorIn, type ParsedLine } from './log-line.ts'
 
 /** A colon may also introduce what was thrown, such as `send EINVAL`. No such message begins with one of these. */
 const PLAIN_VERBS = 'allow|check|correct|give|make|move|raise|set|split|stop|upgrade|use'
@@ -12,8 +11,10 @@ const GUESSES = String.raw`(?<=has not replied within [\d.]+ ms): `
 /** Parentheses hold what the user's code or the system threw, which stays whole. */
 const ADVICE = new RegExp(String.raw`(\((?:[^()]|\([^()]*\))*\))|(?:${REMEDY}|${GUESSES}).*`, 'gi')
 
-/** In a line of text, its class or its code precedes the message. */
-const OWN_ERROR = /\b(?:RollcallError|NameConflictError|ROLLCALL_[A-Z_]+)\b[^]*/
+/** The line above a stack, if no other error quotes this one. Only there is the rest of a line known to be the message. */
+const OWN_HEADING = /(?<!Error\b.*)\b(?:RollcallError|NameConflictError)(?: \[\w+\])?: .*/
+
+const KEPT_MESSAGES = 200
 
 /** The cut is marked. */
 export function withoutAdvice(message: string): string {
@@ -25,14 +26,37 @@ export function errorLabel(text: string, thrown: unknown): string {
   return errorChain(thrown).reduce(withoutAdviceOf, text)
 }
 
-/** The message of a service's log line, without the advice of an error of rollcall in it. */
-export function logLabel(message: string, { fields }: ParsedLine): string {
-  return withoutAdviceOf(message, fields && errorIn(fields)).replace(OWN_ERROR, withoutAdvice)
+/** For the first line of a stack. */
+export function headingLabel(heading: string): string {
+  return heading.replace(OWN_HEADING, withoutAdvice)
+}
+
+/** The errors that members have given to their services. A log line may quote one among words of its own, which must stay. */
+export class KnownErrors {
+  /** By message, the latest last. Bound: {@link KEPT_MESSAGES}. */
+  readonly #errors = new Map<string, { readonly code: unknown; readonly message: string }>()
+
+  add(thrown: unknown): void {
+    const message = ownMessage(thrown)
+    if (message === undefined) return
+    this.#errors.delete(message)
+    this.#errors.set(message, { code: fieldOf(thrown, 'code'), message })
+    if (this.#errors.size > KEPT_MESSAGES) this.#errors.delete(this.#errors.keys().next().value as string)
+  }
+
+  /** The text without their advice, and without that of the `logged` errors that are rollcall's. */
+  label(text: string, logged: readonly unknown[]): string {
+    return [...logged, ...this.#errors.values()].reduce(withoutAdviceOf, text)
+  }
+}
+
+function withoutAdviceOf(text: string, error: unknown): string {
+  const message = ownMessage(error)
+  return message ? text.replaceAll(message, () => withoutAdvice(message)) : text
 }
 
 /** A logger turns an error into plain data, so this goes by its fields. */
-function withoutAdviceOf(text: string, error: unknown): string {
+function ownMessage(error: unknown): string | undefined {
   const [code, message] = [fieldOf(error, 'code'), fieldOf(error, 'message')]
-  if (typeof code !== 'string' || !code.startsWith('ROLLCALL_') || typeof message !== 'string') return text
-  return text.replace(message, () => withoutAdvice(message))
+  return typeof code === 'string' && code.startsWith('ROLLCALL_') && typeof message === 'string' ? message : undefined
 }

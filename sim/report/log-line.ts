@@ -15,6 +15,7 @@ export interface ParsedLine {
 type Fields = Readonly<Record<string, unknown>>
 
 const SUMMARY_CHARACTERS = 360
+const MOST_CAUSES = 20
 
 /** pino and bunyan number these 10 to 60. */
 const LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL']
@@ -120,7 +121,16 @@ function messageIn(fields: Fields): string {
   return message === '' ? reason : `${message}: ${reason}`
 }
 
-/** The fields of a logged error. Empty if there is none. */
-export function errorIn(fields: Fields): Fields {
+/** A logged error and its causes, the outermost first. */
+export function errorsIn({ fields }: ParsedLine): readonly Fields[] {
+  const errors = fields === undefined ? [] : [errorIn(fields)]
+  for (const { cause } of errors) {
+    if (cause && errors.length <= MOST_CAUSES)
+      errors.push(typeof cause === 'object' ? (cause as Fields) : { message: cause })
+  }
+  return errors
+}
+
+function errorIn(fields: Fields): Fields {
   return Object(fields['err'] ?? fields['error']) as Fields
 }

@@ -1,4 +1,6 @@
 /** Reduces each logged error to its first line and its causes, so that its stack does not crowd the timeline. */
+import { headingLabel, type KnownErrors, withoutAdvice } from './advice.ts'
+import { errorsIn, type ParsedLine } from './log-line.ts'
 import type { LogLine } from './log.ts'
 
 /** It ends in a line and a column that are no time of day, or in what V8 prints in their place. */
@@ -23,8 +25,8 @@ interface Burst {
 }
 
 interface ReducedLine extends LogLine {
-  /** Those of the error that it begins, the outermost first. */
-  readonly causes: readonly string[]
+  /** Those of the error that it begins, the outermost first. Undefined if no stack followed it. */
+  readonly causes: readonly string[] | undefined
 }
 
 export function withoutErrorDetails(lines: readonly LogLine[]): ReducedLine[] {
@@ -41,16 +43,32 @@ export function withoutErrorDetails(lines: readonly LogLine[]): ReducedLine[] {
       bursts.set(key, burst)
       const found = advance(burst, line)
       const [, cause] = (found.includes(line) ? CAUSE.exec(line.text) : null) ?? []
-      if (cause !== undefined && burst.heading !== undefined)
-        causes.set(burst.heading, [...(causes.get(burst.heading) ?? []), cause])
+      if (found.length > 0 && burst.heading !== undefined)
+        causes.set(burst.heading, (causes.get(burst.heading) ?? []).concat(cause ?? []))
       return found
     }),
   )
-  return lines.filter((line) => !details.has(line)).map((line) => ({ ...line, causes: causes.get(line) ?? [] }))
+  return lines.filter((line) => !details.has(line)).map((line) => ({ ...line, causes: causes.get(line) }))
+}
+
+/** The message of a line, with the causes of its error and without rollcall's advice. */
+export function messageOf({ warningCode, causes }: ReducedLine, line: ParsedLine, known: KnownErrors): string {
+  const first = withoutStack(line.message)
+  if (warningCode !== undefined) return withoutAdvice(first)
+  const errors = errorsIn(line)
+  const unquoted = errors
+    .slice(1)
+    .flatMap(({ message }) => (typeof message === 'string' && !first.includes(message) ? [message] : []))
+  const hasStack = causes !== undefined || first !== line.message
+  const all = [...(causes ?? []).map(headingLabel), ...unquoted]
+  return known.label(
+    `${hasStack ? headingLabel(first) : first}${all.length === 0 ? '' : ` (${all.join('; ')})`}`,
+    errors,
+  )
 }
 
 /** For a message that holds a whole stack, as that of a JSON logger may. */
-export function withoutStack(message: string): string {
+function withoutStack(message: string): string {
   const [first = '', ...rest] = message.trimStart().split('\n')
   return rest.some((line) => FRAME.test(line)) ? first : message
 }

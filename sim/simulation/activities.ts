@@ -153,6 +153,7 @@ export class Activities {
 
   #onRequestFailure(host: Machine, { peer, data, error }: Of<'request-failure'>): void {
     const { nowMs, application } = this.#history
+    this.#history.knownErrors.add(error)
     const cause = errorText(error)
     const request = `${peer} with ${brief(plainText(data))}`
     application.mark('request', host.number, nowMs, `ask ${request} fails: ${errorLabel(cause, error)}`, cause)

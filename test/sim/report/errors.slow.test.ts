@@ -80,6 +80,40 @@ describe('A line of the timeline', () => {
     expect(html).toContain('too many topics; use fewer')
   })
 
+  it("keeps the service's own words beside a name or a code of rollcall", async () => {
+    const lines = [
+      'cannot resolve ROLLCALL_SEEDS: check failed with ENOTFOUND',
+      'forward failed (ROLLCALL_TIMEOUT); call to db failed too',
+      'RollcallError: too many topics; use fewer -> order 17 is lost',
+    ]
+    expect((await linesOf(`for (const line of ${JSON.stringify(lines)}) console.error(line)`)).said).toEqual(lines)
+  })
+
+  it('leaves out only the advice of a failed request, however it is logged', async () => {
+    await using sim = project.simulate(`
+      const { Cluster } = require('node:module').createRequire(${JSON.stringify(import.meta.url)})('rollcall')
+      const cluster = new Cluster({ name: 'm0' }).on('message', () => {})
+      cluster.start().then(() => cluster.ask('m0', 1, { timeoutMs: 103, local: true })).catch((error) => {
+        console.error(error + ' -> order 17 is lost')
+        console.error('forward failed: ' + error.message)
+        console.error(new Error('checkout failed', { cause: error }))
+      })`)
+    await sim.run(3137)
+    const problem = '"m0" has not replied within 103 ms …'
+    expect(pictureOf(sim.history).said.map(({ words }) => words)).toEqual([
+      `RollcallError: ${problem} -> order 17 is lost`,
+      `forward failed: ${problem}`,
+      `Error: checkout failed (RollcallError: ${problem})`,
+    ])
+  })
+
+  it("keeps the causes of a JSON logger's error", async () => {
+    const cause = { message: 'no socket', cause: { code: 'ROLLCALL_LIMIT', message: 'too many topics; use fewer' } }
+    const line = JSON.stringify({ level: 50, msg: 'up', err: { message: 'fetch failed', cause } })
+    const { said } = await linesOf(`console.log(${JSON.stringify(line)})`)
+    expect(said).toEqual(['ERROR up: fetch failed (no socket; too many topics …)'])
+  })
+
   it("leaves out the advice of a member's warning", async () => {
     await using sim = new Simulation({ seed: 1, members: 2, options: (name) => ({ cluster: name }) })
     await sim.run(3170)
