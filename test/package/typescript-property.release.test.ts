@@ -90,6 +90,16 @@ describe.each(Object.keys(NODES))('On Node %s, a TypeScript property module', { 
     expect(await search(project)).toEqual(PASSED)
   })
 
+  it.each(['@config', '#lib/config'])('loads with the alias %s, which is no package name', async (alias) => {
+    const files = {
+      'tsconfig.json': JSON.stringify({ compilerOptions: { paths: { [alias]: ['./config.ts'] } } }),
+      'store.sim.ts': `import { members } from '${alias}'\nexport default { ${SMALL}, members }`,
+      'config.ts': 'export const members: number = 2',
+    }
+    using project = await projectWith(files, 'module', 'tsx')
+    expect(await search(project)).toEqual(PASSED)
+  })
+
   it('may use import.meta and await in a CommonJS package, and share a file with its program', async () => {
     const files = {
       'store.sim.ts': `import { createMember } from './member.js'
