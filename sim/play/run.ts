@@ -3,6 +3,7 @@ import { SimulationError } from '../kernel/errors.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Calls } from './calls.ts'
+import { exitDuringFaults } from './checks/exits.ts'
 import type { RolloutVerdict } from './checks/rollout.ts'
 import type { Conditions } from './conditions.ts'
 import type { RunOptions } from './options.ts'
@@ -37,7 +38,7 @@ export function hasFailed<S, M>(run: Run<S, M>): run is FailedRun<S, M> {
 
 /** Whether it failed before its faults ended. No time to recover can cure that, so no rerun is needed to confirm it. */
 export function hasFailedDuringFaults<S, M>(run: Run<S, M>): boolean {
-  return hasFailed(run) && run.sim.record.quietMs === undefined
+  return hasFailed(run) && (run.sim.record.quietMs === undefined || exitDuringFaults(run.sim) !== undefined)
 }
 
 /** What the failed condition threw, if anything. */

@@ -33,11 +33,14 @@ export type RemoteFailure = Extract<RemoteResult, { readonly kind: 'failed' }>
 export interface Examiner {
   /** Never rejects. */
   examine(trial: Trial, onStatus: (status: RunStatus) => void): Promise<RemoteResult>
+  /** Ends its present run at once, and any later one. The verdict is `failed` if that run was failing. */
+  interrupt(): void
   end(): Promise<void>
 }
 
 interface Attempt extends RemoteRun<RemoteResult> {
   readonly trial: Trial
+  readonly examiner: Examiner
   status: RunStatus
   verdict?: Verdict['kind']
 }
@@ -61,10 +64,11 @@ export class Lookahead<S, M> implements AsyncDisposable {
     return this.#attempts.find((attempt) => attempt?.verdict === 'failed')?.trial.turn.seed
   }
 
-  /** The first run that has failed before its faults ended, also beyond the present trial. Waits for one that is failing. */
+  /** The first run that has failed before its faults ended, also beyond the present trial. Interrupts one that is failing. */
   async failureDuringFaults(): Promise<RemoteFailure | undefined> {
     for (const attempt of this.#attempts) {
       if (attempt?.verdict !== 'failed' && attempt?.status.isFailing !== true) continue
+      if (attempt.verdict === undefined) attempt.examiner.interrupt()
       const result = await attempt.result
       if (result.kind === 'failed' && result.summary.hasFailedDuringFaults) return result
     }
@@ -123,7 +127,7 @@ export class Lookahead<S, M> implements AsyncDisposable {
       this.#dispatch()
       return remote
     })
-    const attempt: Attempt = { trial, status: NOT_STARTED, result }
+    const attempt: Attempt = { trial, examiner, status: NOT_STARTED, result }
     return attempt
   }
 }

@@ -6,7 +6,7 @@ import { everyMoment, Progress, realClock } from '../play/progress.ts'
 import { brief } from '../simulation/plain-text.ts'
 import { type RunStatus, RunWatch } from './run-watch.ts'
 
-const TIME_IS_UP = 'the search has reached its timeLimitMs, or was aborted'
+export const TIME_IS_UP = 'the search has reached its timeLimitMs, or was aborted'
 
 /** A final condition is stuck if no event has run for this long, and for twice as long as any run took. */
 const STUCK_MS = 1000
@@ -142,8 +142,9 @@ export class Timekeeper<S, M> implements Disposable {
 
   #enforce(): void {
     if (this.remainingMs > 0 || !this.#local.isRunning) return
-    // The search would pass without the failure that this run is about to report.
-    if (this.#failure === '' && this.#signal?.aborted !== true && this.#local.status.isFailing) return
+    // The search would pass without the failure of this run.
+    const mayFail = this.#failure === '' && !this.#hasCutRun && this.#signal?.aborted !== true
+    if (mayFail && this.#local.endIfFailing()) return
     this.#markCut()
     this.#local.abort(TIME_IS_UP)
   }

@@ -254,3 +254,21 @@ describe('A search ends with one error, and leaves no thread,', () => {
     expect(error).toMatchObject({ code: 'PROPERTY_NOT_COVERED', message: expect.stringContaining('No run was') })
   })
 })
+
+it('The time limit ends a run in a worker with the exit that it has yet to notice', { timeout: 90_000 }, async () => {
+  project.write('exits.cjs', 'setTimeout(() => process.exit(1), 13)')
+  // After the exit, virtual time all but stands still.
+  const module = moduleWith(
+    `program: () => ({ entry: new URL('exits.cjs', import.meta.url) }),
+    onSimulation(sim) {
+      const crawl = () => {
+        const hasExited = sim.hosts.some((host) => sim.process(host).exitCode === 1)
+        if (hasExited) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+        sim.at(sim.now + (hasExited ? 0.001 : 1), crawl)
+      }
+      sim.at(0, crawl)
+    }`,
+  )
+  const { code, message } = await failure(module, { timeLimitMs: '10s' })
+  expect([code, message]).toEqual(['PROPERTY_FAILED', expect.stringMatching(/exited with code 1[^]*not shrunk/)])
+})

@@ -34,7 +34,7 @@ beforeEach(() => {
 afterEach(() => vi.restoreAllMocks())
 
 /** Run 1 passes. Once the search waits for run 2, `second` acts for its worker. `third` is the result of run 3. */
-function search(second, { third = never(), ...options } = {}) {
+function search(second, { third = never(), interrupt, ...options } = {}) {
   let onWait
   const waits = new Promise((resolve) => (onWait = resolve))
   const examiner = {
@@ -51,6 +51,7 @@ function search(second, { third = never(), ...options } = {}) {
       nowMs += 100
       return PASSED
     },
+    interrupt,
     async end() {},
   }
   const property = resolveProperty({ members: 2, runs: 3, timeLimitMs, reportDirectory, ...options })
@@ -81,13 +82,11 @@ describe('timeLimitMs', () => {
     })
   })
 
-  it('waits for a run that is failing', async () => {
-    const failing = async (onStatus) => {
-      void outOfTime({ ...RUNNING, isFailing: true })(onStatus)
-      for (let turn = 0; turn < 100; turn++) await Promise.resolve()
-      return CRASHED
-    }
-    await expect(search(failing)).rejects.toThrow('failed in run 2: planted')
+  it('interrupts a run that is failing, and fails with it', async () => {
+    let interrupt
+    const result = new Promise((resolve) => (interrupt = () => resolve(CRASHED)))
+    const failing = (onStatus) => Promise.race([outOfTime({ ...RUNNING, isFailing: true })(onStatus), result])
+    await expect(search(failing, { interrupt })).rejects.toThrow('failed in run 2: planted')
   })
 
   it('does not let a run pass that is stuck in a final condition', async () => {

@@ -76,9 +76,10 @@ describe.each(Object.entries(FAILURES))('A failure by %s during a long outage', 
 describe('A limit that is reached after an exit, before the run has noticed it', () => {
   const soonAfter = (then) => (sim) => sim.at(139, then)
 
-  it('lets the run fail', async () => {
+  it('fails the run at once', async () => {
     const useUpTime = soonAfter(() => void (nowMs = timeLimitMs))
-    await expect(search('exit', useUpTime)).rejects.toThrow(FAILURES.exit)
+    const { counterexample } = await search('exit', useUpTime).catch((error) => error)
+    expect(counterexample.failure).toMatchObject({ message: expect.stringContaining(FAILURES.exit), atMs: 139 })
   })
 
   it('ends the run at once if it is an abort', async () => {
@@ -94,4 +95,31 @@ it('A limit that is reached in the event that fails lets the run fail', async ()
     throw new Error('planted')
   }
   await expect(search('corrupt', (sim) => sim.at(13, slowCrash))).rejects.toThrow('planted')
+})
+
+describe('An exit between the last step and the end of the faults', () => {
+  const steps = [{ atMs: 1013, do: 'pause', host: 'm1', forMs: 20_000 }]
+  const scenario = { seed: 1, members: 2, steps }
+  const exit = (sim) => sim.at(20_903, () => void sim.call('m0', (app) => app.exit()))
+
+  it('is played once', async () => {
+    const onSimulation = vi.fn(exit)
+    const run = await examine({ ...scenario, calmMs: 70_001 }, { ...options, onSimulation })
+    expect(run.report.outcome.message).toContain(FAILURES.exit)
+    expect(onSimulation).toHaveBeenCalledOnce()
+  })
+
+  it('passes if the test restarts the program just afterwards', async () => {
+    const member = project.save(
+      'member.cjs',
+      `const { Cluster } = require('node:module').createRequire(${JSON.stringify(import.meta.url)})('rollcall')
+      new Cluster({ seeds: 'm0,m1' }).start()
+      exports.exit = () => void setImmediate(() => process.exit(1))`,
+    )
+    function onSimulation(sim) {
+      exit(sim)
+      sim.at(21_013.5, () => sim.restart('m0'))
+    }
+    expect((await play(scenario, { program: () => ({ entry: member }), onSimulation })).outcome).toEqual({ ok: true })
+  })
 })
