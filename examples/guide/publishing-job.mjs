@@ -35,7 +35,8 @@ async function stop() {
   await Promise.allSettled(batches)
   await cluster.leave() // delivers what has been published
 }
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, stop)
+process.on('SIGTERM', stop) // a repeated SIGTERM does no harm
+process.once('SIGINT', stop)
 // #endregion
 
 await cluster.start().catch((error) => {

@@ -86,7 +86,7 @@ describe('The examples run unchanged', () => {
     for (const host of sim.hosts) sim.restart(host)
     await sim.run(5000)
     sim.signal('member', 'SIGTERM')
-    expect(sim.process('member')).toMatchObject({ stdout: 'a is running\n', signal: 'SIGTERM' })
+    expect(sim.process('member')).toMatchObject({ stdout: 'a is running, and lists a\n', signal: 'SIGTERM' })
     expect(sim.process('quick-start')).toMatchObject({
       stdout: expect.stringContaining('worker-1 leave, reason: left'),
       exitCode: 0,
