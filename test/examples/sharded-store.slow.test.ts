@@ -2,8 +2,6 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ownersOf } from '../../src/index.ts'
-import { PAGES } from '../readme/pages.ts'
-import { read } from '../repository.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { evaluate, shown } from './patterns/code.ts'
 
@@ -133,15 +131,4 @@ it('does not scan its keys while it is idle, even if a peer changes its metadata
   await sim.settle(sim.cluster('m1').setMetadata({ role: 'store', load: 1 }))
   await sim.run(5000)
   expect(lookups).toBeLessThan(KEYS.length / 4)
-})
-
-it('is not said to be replicated by a second owner', () => {
-  const paragraphs = PAGES.flatMap((page) =>
-    read(page)
-      .replaceAll(/^```[^]*?^```$/gm, '')
-      .split('\n\n'),
-  )
-  const advice = paragraphs.filter((text) => text.includes('`count: 2`') && !text.startsWith('- '))
-  expect(advice).not.toEqual([])
-  for (const text of advice) expect(text).toContain('database')
 })

@@ -64,6 +64,17 @@ describe('The manual', () => {
     expect(PAGES.filter((path) => !path.endsWith('README.md') && !reached.includes(path))).toEqual([])
   })
 
+  it('does not present a second owner as a replica', () => {
+    const paragraphs = PAGES.flatMap((page) =>
+      read(page)
+        .replaceAll(/^```[^]*?^```$/gm, '')
+        .split('\n\n'),
+    )
+    const advice = paragraphs.filter((text) => text.includes('`count: 2`') && !text.startsWith('- '))
+    expect(advice).not.toEqual([])
+    for (const text of advice) expect(text).toContain('database')
+  })
+
   it('names existing tests for every guarantee', () => {
     const promised = [...read('src/docs/guarantees.md').matchAll(/^### (.*)/gm)].map(([, title]) => title)
     expect(promised).not.toEqual([])

@@ -120,7 +120,10 @@ describe.each(
     expect(await sim.settle(a.ask('m2', 'quick', { timeoutMs: 5 }))).toBe('quick')
     expect(await sim.settle(waiting)).toBe('ROLLCALL_NO_MEMBER')
     expect(a.stats()).toMatchObject({ messaging: { rejected: 2, lost: 15 }, streams: { queuedBytes: 0 } })
-    expect(warnings).toEqual([expect.stringContaining('15 messages to "m1"')])
+    expect(warnings).toEqual([
+      expect.stringContaining('a message to "m1": its queue is full'),
+      expect.stringContaining('15 messages to "m1"'),
+    ])
     sim.restart('m1')
     await sim.settle(a.waitFor('m1'))
     expect(range(17).filter(() => a.send('m1', LARGE))).toEqual(range(15))
