@@ -31,7 +31,8 @@ test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
     finally: {
       'every acknowledged key is stored': async (sim, calls) => {
         for (const { with: key } of calls.filter(({ error }) => !error)) {
-          assert.equal(await sim.call(sim.running[0], (store) => store.get(key)), 'saved', `${key} is lost`)
+          const value = await sim.call(sim.running[0], (store) => store.get(key))
+          assert.equal(value, 'saved', `${JSON.stringify(key)} is lost`)
         }
       },
     },

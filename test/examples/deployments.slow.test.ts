@@ -38,7 +38,7 @@ it('passes with the correct store', () => {
 
 it('finds the key that a member leaves with', () => {
   const { status, stdout } = runExample('sharded-store-test.mjs', { runs: 4, shrinkRuns: 0 }, { BUG: '1' })
-  expect(stdout).toMatch(/every acknowledged key is stored: key-\d+ is lost/)
+  expect(stdout).toMatch(/every acknowledged key is stored: "key-\d+" is lost/)
   expect(stdout).toContain('is told to stop, with a grace period of 30 s')
   expect(status).toBe(1)
 })
