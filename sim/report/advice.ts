@@ -1,4 +1,5 @@
 /** Shortens rollcall's own errors for a label. Their advice is for a real deployment, and would crowd out what happened. */
+import { BoundedMap } from '../../src/protocol/tools/bounded-map.ts'
 import { errorChain, fieldOf } from '../../src/thrown.ts'
 
 /** A colon may also introduce what was thrown, such as `send EINVAL`. No such message begins with one of these. */
@@ -33,15 +34,14 @@ export function headingLabel(heading: string): string {
 
 /** The errors that members have given to their services. A log line may quote one among words of its own, which must stay. */
 export class KnownErrors {
-  /** By message, the latest last. Bound: {@link KEPT_MESSAGES}. */
-  readonly #errors = new Map<string, { readonly code: unknown; readonly message: string }>()
+  /** By message, the latest last. */
+  readonly #errors = new BoundedMap<string, { readonly code: unknown; readonly message: string }>(KEPT_MESSAGES)
 
   add(thrown: unknown): void {
     const message = ownMessage(thrown)
     if (message === undefined) return
     this.#errors.delete(message)
     this.#errors.set(message, { code: fieldOf(thrown, 'code'), message })
-    if (this.#errors.size > KEPT_MESSAGES) this.#errors.delete(this.#errors.keys().next().value as string)
   }
 
   /** The text without their advice, and without that of the `logged` errors that are rollcall's. */

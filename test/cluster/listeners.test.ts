@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Announcements, Listeners, type MembersTest, UNREAD_LIMIT } from '../../src/cluster/listeners.ts'
+import { handlerContextOf } from '../../src/client/isolate.ts'
 import { type Member, memberOf } from '../../src/client/member.ts'
 import type { ClusterEvent } from '../../src/cluster/diagnostics.ts'
 import { View } from '../../src/client/view.ts'
@@ -26,7 +27,7 @@ function rig(): Rig {
   const warnings: string[] = []
   const admission = { read: () => ({ metadata: null }), admits: () => true }
   const view = new View<null>(memberOf(claim('a'), 'alive', null), admission, { observes: false })
-  const listeners = new Listeners<null>(view, surroundings, { warn: (_, make) => warnings.push(make().code) }, { unref: true })
+  const listeners = new Listeners<null>(view, surroundings, { warn: (_, make) => warnings.push(make().code) }, { unref: true, handlerContext: handlerContextOf(surroundings) })
   return {
     listeners, surroundings, view, warnings,
     happen(type, ...names) {
