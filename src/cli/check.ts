@@ -14,9 +14,8 @@ import { sendAdvice } from '../runtime/send-warnings.ts'
 import { stallTimer } from '../runtime/stall-timer.ts'
 import { reasonOf, withoutKeys } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
-import { type Address, addressText, type Life, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
+import { type Address, addressText, type Life, type Message, type Nonce, isLoopback, sameAddress } from '../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../surroundings.ts'
-import type { Seed } from '../runtime/seeds.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
@@ -231,7 +230,7 @@ function aboutMembers(observer: Cluster, found: Partitions, responders: readonly
   const members = observer.members()
   const size = members.length + omittedBy(observer, found).length
   const isWhole = found.sides.length === 0 && found.unreached.length === 0
-  const isConfirmed = found.unconfirmed.length === 0 && responders.every(({ sender }) => found.compared.includes(sender.instance))
+  const isConfirmed = found.unconfirmed.length === 0 && responders.every(({ address }) => found.compared.some((seed) => sameAddress(seed, address)))
   const silent = found.unconfirmed.flatMap(({ claim, hasReplied }) => (hasReplied ? [] : claim.name))
   const doubt = silent.length === 0 ? '' : `; no reply from ${escaped(namesText(silent))}, which the cluster has removed`
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - nowMs > CLOCKS_AGREE_MS)
@@ -313,17 +312,20 @@ export const check: Command = command({
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
     await observer?.close()
   }
+  // One lookup serves both uses, since a DNS server may return other members each time.
+  const lookups = targets.map((seed) => [seed, addressesOf(seed, surroundings)] as const)
   // A split is printed first, but surveyed meanwhile, so that silent seeds are waited for only once.
-  const surveyed = fetchPartitions(targets, shared, patienceMs, surroundings).then((found) => {
+  const surveyed = Promise.all(lookups.map(([, lookup]) => lookup)).then(async (resolved) => {
+    const found = await fetchPartitions(resolved.filter((addresses) => typeof addresses !== 'string').flat(), shared, patienceMs, surroundings)
     printWrapped(values.json ? console.errors : output, splitLines(found.sides))
     return found
   })
-  const examineSeed = async (seed: Seed) => {
-    const addresses = await addressesOf(seed, surroundings)
+  const examineSeed = async (lookup: ReturnType<typeof addressesOf>) => {
+    const addresses = await lookup
     return typeof addresses === 'string' ? addresses : examineName(addresses, shared, patienceMs, surroundings)
   }
   const responders: Responder[] = []
-  for (const [seed, examining] of targets.map((target) => [target, examineSeed(target)] as const)) {
+  for (const [seed, examining] of lookups.map(([target, lookup]) => [target, examineSeed(lookup)] as const)) {
     const text = withoutKeys(seed.text)
     const [examined] = await Promise.all([examining, surveyed])
     if (typeof examined === 'string') tell(text, [{ about: 'port', state: 'wrong', says: examined, todo: seed.mistake?.remedy ?? (isNetDenial(examined) ? ALLOW_NET : 'correct the name, or use an IP address') }])

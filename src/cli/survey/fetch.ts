@@ -2,7 +2,7 @@
 import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { withoutKeys } from '../../errors.ts'
-import type { Claim, Instance } from '../../protocol/types.ts'
+import type { Address, Claim } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import type { Surroundings } from '../../surroundings.ts'
 import { blaming } from '../command.ts'
@@ -66,12 +66,12 @@ export interface Partitions {
   readonly unreached: readonly Unreached[]
   readonly elsewhere: Survey['elsewhere']
   readonly unconfirmed: readonly Unconfirmed[]
-  /** The instances of the seeds whose lists were compared. */
-  readonly compared: readonly Instance[]
+  /** The seeds whose lists were compared. These are addresses, since one may lead to another member each time. */
+  readonly compared: readonly Address[]
 }
 
 export async function fetchPartitions(
-  seeds: readonly Seed[],
+  seeds: readonly Address[],
   shared: Shared,
   patienceMs: number,
   surroundings: Surroundings,
@@ -84,7 +84,7 @@ export async function fetchPartitions(
     onlyActiveKey: true,
     surroundings,
   })
-  const ofSeeds = await lists.askSeeds((await resolveAll(seeds, surroundings)).flat())
+  const ofSeeds = await lists.askSeeds(seeds)
   const graceMs = lists.allowForDistance(BRIEF_GRACE_MS)
   const isSeed = ({ name }: Claim): number => Number(ofSeeds.some(({ owner }) => owner.name === name))
   const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
@@ -103,7 +103,7 @@ export async function fetchPartitions(
     unreached: withoutBrokenLinks(unreached, brokenLinks),
     elsewhere: lists.elsewhere,
     unconfirmed: lists.unconfirmed,
-    compared: ofSeeds.map(({ owner }) => owner.instance),
+    compared: ofSeeds.map(({ address }) => address),
   }
 }
 

@@ -39,6 +39,8 @@ function surroundingsOf(sim: Simulation) {
 
 export class Operator implements AsyncDisposable {
   readonly sim: Simulation
+  /** Replaces parts of the command's surroundings. */
+  overrides: (surroundings) => object = () => ({})
   #onPacket: ((packet: SimulatedPacket) => boolean) | undefined
   #warnings: string[] = []
 
@@ -79,7 +81,7 @@ export class Operator implements AsyncDisposable {
     return operator
   }
 
-  /** `seeds` are names of members, each with an optional `:port`. The key comes from `ROLLCALL_KEY`. */
+  /** `seeds` are names of members, each with an optional `:port`. Other seeds go into `words`. The key comes from `ROLLCALL_KEY`. */
   async run(words: readonly string[], seeds: readonly string[] = [SEED], isLost: Loss = () => false) {
     const { sim } = this
     const beganMs = sim.now
@@ -91,6 +93,7 @@ export class Operator implements AsyncDisposable {
       return loses
     }
     const flags = words.includes('--cluster') ? [] : ['--cluster', 'shop']
+    const surroundings = surroundingsOf(sim)
     const status = await sim.settle(
       runProgram(
         ROLLCALL,
@@ -101,7 +104,7 @@ export class Operator implements AsyncDisposable {
           program: 'rollcall',
           now: () => sim.now,
           interruption: () => new AbortController().signal,
-          surroundings: surroundingsOf(sim),
+          surroundings: { ...surroundings, ...this.overrides(surroundings) },
         },
       ),
     )

@@ -12,12 +12,33 @@ afterEach(() => vi.unstubAllEnvs())
 
 const COMMANDS = [['check'], ['members'], ['history'], ['why', THIRD]]
 const NEWCOMER = podName(3)
+const BALANCER = '10.96.0.10'
 const SPLIT = 'The cluster is split'
 
 /** Loses the first `count` datagrams that match. */
 const first = (count, matches) => (packet) => matches(packet) && count-- > 0
 
 const closedPorts = (count) => Array.from({ length: count }, (_, index) => `${SEED}:${7391 + index}`)
+
+/** Gives the address of each member in turn. */
+function inTurn(sim) {
+  let count = 0
+  return () => hostOf(sim, [SEED, PEER, THIRD][count++ % 3])
+}
+
+/** Translates {@link BALANCER} to one member for each socket, as connection tracking does. */
+const balanced = (bind, next) => async (options, handlers) => {
+  let backend
+  const outbound = (to) => (to.host === BALANCER ? { ...to, host: (backend ??= next()) } : to)
+  const inbound = (from) => (from.host === backend ? { ...from, host: BALANCER } : from)
+  const datagram = (from, ...rest) => handlers.datagram(inbound(from), ...rest)
+  const transport = await bind(options, { ...handlers, datagram })
+  for (const method of ['send', 'sendConnected']) {
+    const send = transport[method].bind(transport)
+    transport[method] = (to, ...rest) => send(outbound(to), ...rest)
+  }
+  return transport
+}
 
 describe.each(COMMANDS)('%s', (...words) => {
   it('gets the list of a seed whose first reply goes to the connected socket', async () => {
@@ -161,6 +182,20 @@ describe('check', () => {
     await using operator = await Operator.beside({ state: 'split' })
     const { text, status } = await operator.run(['check'], [SEED], (_, __, elapsedMs) => elapsedMs < 1630)
     expect([status, text]).toEqual(['passed', expect.stringContaining('received a list of 2 members')])
+  })
+
+  it('calls the list full if each lookup of its seed finds other members', async () => {
+    await using operator = await Operator.beside()
+    const next = inTurn(operator.sim)
+    operator.overrides = () => ({ resolve: async (host) => [host === 'gossip.example' ? next() : host] })
+    expect((await operator.run(['check', 'gossip.example'], [])).text).toContain('the full list of 3 members')
+  })
+
+  it('calls the list full if a load balancer sends each socket to another member', async () => {
+    await using operator = await Operator.beside()
+    const next = inTurn(operator.sim)
+    operator.overrides = ({ bind }) => ({ bind: balanced(bind, next) })
+    expect((await operator.run(['check', BALANCER], [])).text).toContain('the full list of 3 members')
   })
 
   it('does not fail a seed because only the other side of a split is there to ask', async () => {
