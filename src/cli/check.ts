@@ -226,13 +226,21 @@ function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
   }
 }
 
+/** A member may have several addresses, and a load balancer's address leads to several members. */
+function wasCompared({ address, sender }: Responder, { compared }: Partitions): boolean {
+  return compared.some((list) => list.owner.instance === sender.instance || sameAddress(list.address, address))
+}
+
 function aboutMembers(observer: Cluster, found: Partitions, responders: readonly Responder[], nowMs: number): readonly Finding[] {
   const members = observer.members()
   const size = members.length + omittedBy(observer, found).length
   const isWhole = found.sides.length === 0 && found.unreached.length === 0
-  const isConfirmed = found.unconfirmed.length === 0 && responders.every(({ address }) => found.compared.some((seed) => sameAddress(seed, address)))
+  const late = [...new Set(responders.filter((responder) => !wasCompared(responder, found)).map(({ sender }) => sender.name))]
+  const isConfirmed = found.unconfirmed.length === 0 && late.length === 0
   const silent = found.unconfirmed.flatMap(({ claim, hasReplied }) => (hasReplied ? [] : claim.name))
-  const doubt = silent.length === 0 ? '' : `; no reply from ${escaped(namesText(silent))}, which the cluster has removed`
+  const doubt =
+    (silent.length === 0 ? '' : `; no reply from ${escaped(namesText(silent))}, which the cluster has removed`) +
+    (late.length === 0 ? '' : `; ${escaped(namesText(late))} replied too late to be checked for a split`)
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - nowMs > CLOCKS_AGREE_MS)
   const [first] = members
   // From outside, the first member of a cluster and one whose seeds are down look the same.

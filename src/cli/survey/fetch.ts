@@ -14,7 +14,7 @@ import { discoveredSeeds } from './discovered.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS, type Unconfirmed } from './lists.ts'
 import { withoutBrokenLinks } from './unreached.ts'
-import type { Sides, Unreached } from './sides.ts'
+import type { MemberList, Sides, Unreached } from './sides.ts'
 import { type SeedAddresses, type Survey, survey } from './survey.ts'
 
 /** For commands that survey on the side. Health checks run them, so a dead member must not hold them up for long. */
@@ -66,8 +66,8 @@ export interface Partitions {
   readonly unreached: readonly Unreached[]
   readonly elsewhere: Survey['elsewhere']
   readonly unconfirmed: readonly Unconfirmed[]
-  /** The seeds whose lists were compared. These are addresses, since one may lead to another member each time. */
-  readonly compared: readonly Address[]
+  /** The seeds' lists that came in time. */
+  readonly compared: readonly MemberList[]
 }
 
 export async function fetchPartitions(
@@ -103,7 +103,7 @@ export async function fetchPartitions(
     unreached: withoutBrokenLinks(unreached, brokenLinks),
     elsewhere: lists.elsewhere,
     unconfirmed: lists.unconfirmed,
-    compared: ofSeeds.map(({ address }) => address),
+    compared: ofSeeds,
   }
 }
 

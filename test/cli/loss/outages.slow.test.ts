@@ -27,18 +27,20 @@ function inTurn(sim) {
 }
 
 /** Translates {@link BALANCER} to one member for each socket, as connection tracking does. */
-const balanced = (bind, next) => async (options, handlers) => {
-  let backend
-  const outbound = (to) => (to.host === BALANCER ? { ...to, host: (backend ??= next()) } : to)
-  const inbound = (from) => (from.host === backend ? { ...from, host: BALANCER } : from)
-  const datagram = (from, ...rest) => handlers.datagram(inbound(from), ...rest)
-  const transport = await bind(options, { ...handlers, datagram })
-  for (const method of ['send', 'sendConnected']) {
-    const send = transport[method].bind(transport)
-    transport[method] = (to, ...rest) => send(outbound(to), ...rest)
+const balanced =
+  (bind, next, isUp = () => true) =>
+  async (options, handlers) => {
+    let backend
+    const outbound = (to) => (to.host === BALANCER ? { ...to, host: (backend ??= next()) } : to)
+    const inbound = (from) => (from.host === backend ? { ...from, host: BALANCER } : from)
+    const datagram = (from, ...rest) => handlers.datagram(inbound(from), ...rest)
+    const transport = await bind(options, { ...handlers, datagram })
+    for (const method of ['send', 'sendConnected']) {
+      const send = transport[method].bind(transport)
+      transport[method] = (to, ...rest) => (to.host !== BALANCER || isUp()) && send(outbound(to), ...rest)
+    }
+    return transport
   }
-  return transport
-}
 
 describe.each(COMMANDS)('%s', (...words) => {
   it('gets the list of a seed whose first reply goes to the connected socket', async () => {
@@ -181,7 +183,17 @@ describe('check', () => {
   it('does not call the list full if a seed replied too late to be compared', async () => {
     await using operator = await Operator.beside({ state: 'split' })
     const { text, status } = await operator.run(['check'], [SEED], (_, __, elapsedMs) => elapsedMs < 1630)
-    expect([status, text]).toEqual(['passed', expect.stringContaining('received a list of 2 members')])
+    expect(status).toBe('passed')
+    expect(text).toContain(`received a list of 2 members; ${SEED} replied too late to be checked for a split`)
+  })
+
+  it('calls the list full if a seed is late at only one of its addresses', async () => {
+    await using operator = await Operator.beside()
+    const { sim } = operator
+    const upAtMs = sim.now + 1930
+    const isUp = () => sim.now > upAtMs
+    operator.overrides = ({ bind }) => ({ bind: balanced(bind, () => hostOf(sim, SEED), isUp) })
+    expect((await operator.run(['check', BALANCER], [SEED])).text).toContain('the full list of 3 members')
   })
 
   it('calls the list full if each lookup of its seed finds other members', async () => {
