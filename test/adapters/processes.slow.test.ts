@@ -33,8 +33,13 @@ it.each([
     const started = cluster.start({ joinTimeoutMs: 2317 })
     main.emit('early')
     await started
-    await new Promise((resolve) => setTimeout(resolve, 20))
-    setImmediate(() => console.log(JSON.stringify(process.getActiveResourcesInfo())))`
+    // The server may answer its peer at any moment, and a publish holds the process until the next timer.
+    let published
+    do {
+      published = cluster.stats().topics.published
+      await new Promise((resolve) => setTimeout(() => setImmediate(resolve), 20))
+    } while (cluster.stats().topics.published > published)
+    console.log(JSON.stringify(process.getActiveResourcesInfo()))`
   expect(await run({ unref: true, ...options }, program)).not.toContain('Timeout')
 })
 
