@@ -1,5 +1,6 @@
 import { RollcallError } from '../../errors.ts'
 import type { Loss } from './commands.ts'
+import { TAKEN_PER_SECOND } from './speakers.ts'
 
 const REMEDY = 'broadcast less, or use a topic'
 
@@ -20,6 +21,11 @@ export function lossWarning(loss: Loss, count: number): RollcallError {
     'ROLLCALL_LIMIT',
     `${count === 1 ? 'a broadcast was' : `${count} broadcasts were`} ${LOSSES[loss]}`,
   )
+}
+
+export function floodWarning(name: string): RollcallError {
+  const problem = `${JSON.stringify(name)} sends more than ${TAKEN_PER_SECOND} messages a second`
+  return new RollcallError('ROLLCALL_LIMIT', `${problem}: the excess is dropped; send less, or use a topic`)
 }
 
 export function backlogWarning(count: number): RollcallError {

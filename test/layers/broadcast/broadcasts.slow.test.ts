@@ -14,8 +14,8 @@ const names = (count: number): [string, ...string[]] => Array.from({ length: cou
 const data = (byte: number): Uint8Array => Uint8Array.of(byte)
 
 let nextId = 0
-const broadcastOf = (bytes) => ({ type: 'broadcast', command: { type: 'broadcast', id: nextId++, data: bytes } })
-const eventsIn = (log, type) => log.flatMap(({ event }) => (event.event?.event?.type === type ? [event.event.event] : []))
+const broadcastOf = (bytes) => ({ type: 'broadcast', id: nextId++, data: bytes })
+const eventsIn = (log, type) => log.flatMap(({ event }) => (event.layer === 'broadcast' && event.event.type === type ? [event.event] : []))
 const messagesIn = (log) => eventsIn(log, 'message')
 
 /** What a process was told that others have said, in order. */
@@ -24,7 +24,7 @@ function heardBy({ log }: Process): readonly number[] {
 }
 
 function say(world: World, process: Process, byte: number): void {
-  process.input((engine) => engine.command('messaging', broadcastOf(data(byte)), at(world.nowMs)))
+  process.input((engine) => engine.command('broadcast', broadcastOf(data(byte)), at(world.nowMs)))
 }
 
 describe('M1 A broadcast', () => {
@@ -80,7 +80,7 @@ describe('M1 A broadcast', () => {
     const world = new World()
     const [a, b, c] = world.cluster({ names: ['a', 'b', 'c'], settings: FULL }) as [Process, Process, Process]
     world.loses = ({ to, packet }) => packet.message.kind === 'broadcast' && sameAddress(to, c.address)
-    for (let number = 0; number < 60; number++) a.input((engine) => engine.command('messaging', broadcastOf(new Uint8Array(800).fill(1)), at(world.nowMs)))
+    for (let number = 0; number < 60; number++) a.input((engine) => engine.command('broadcast', broadcastOf(new Uint8Array(800).fill(1)), at(world.nowMs)))
     world.run(10)
     say(world, b, 2)
     world.run(1000)
@@ -99,7 +99,7 @@ describe('M1 A broadcast', () => {
     const lives = [{ instance, ranges: [1, LAST_NUMBER] }]
     a.input((engine) => {
       engine.receive({ sender: b.engine.self, message: { kind: 'heard', forMs: 0, behind: instance, through: instance, lives, opens: false }, updates: [] }, b.address, 500, inTwoMonths)
-      engine.command('messaging', broadcastOf(data(1)), inTwoMonths)
+      engine.command('broadcast', broadcastOf(data(1)), inTwoMonths)
       engine.duties(inTwoMonths)
       expect(ofKind(engine.takeTransmits(), 'broadcast')[0]?.message.items[0]?.number).toBe(1)
       expect(engine.self.instance).not.toBe(instance)
@@ -155,7 +155,7 @@ describe('M2 What services say has a budget', () => {
     const processes = world.cluster({ names: names(8), settings: FULL })
     const [a] = processes as [Process]
     const before = world.sent.length
-    for (let number = 0; number < 400; number++) a.input((engine) => engine.command('messaging', broadcastOf(new Uint8Array(800).fill(number % 251)), at(world.nowMs)))
+    for (let number = 0; number < 400; number++) a.input((engine) => engine.command('broadcast', broadcastOf(new Uint8Array(800).fill(number % 251)), at(world.nowMs)))
     world.run(1000)
     const fromA = world.sent.slice(before).filter(({ from, packet }) => sameAddress(from, a.address) && packet.message.kind === 'broadcast')
     expect(fromA.length).toBeLessThanOrEqual(2 * PASSED_ON_PER_SECOND)
@@ -183,9 +183,8 @@ describe('M2 What services say has a budget', () => {
     const sender = isLate ? a.engine.self : { ...a.engine.self, name: 'x', instance: 'feedfeedfeedfeed' as never }
     const item = { name: 'a', instance: a.engine.self.instance, number: 1, ageMs: 0, asks: false, data: data(1) }
     const { instance: targetInstance } = b.engine.self
-    for (const message of [{ kind: 'broadcast', targetInstance, items: [item], hasMore: false }, { kind: 'message', number: 1, targetInstance, asks: true, data: data(1) }] as const) {
-      b.input((engine) => engine.receive({ sender, message, updates: [], ...(isLate && { isLate }) }, a.address, 100, at(world.nowMs)))
-    }
-    expect([heardBy(b), b.engine.counters.ignored.stranger]).toEqual([[], 2])
+    const message = { kind: 'broadcast', targetInstance, items: [item], hasMore: false } as const
+    b.input((engine) => engine.receive({ sender, message, updates: [], ...(isLate && { isLate }) }, a.address, 100, at(world.nowMs)))
+    expect([heardBy(b), b.engine.counters.ignored.stranger]).toEqual([[], 1])
   })
 })

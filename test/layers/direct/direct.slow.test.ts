@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Cluster } from '../../../src/index.ts'
-import { LAYERS } from '../../../src/layers/index.ts'
 import { sample } from '../../full.ts'
 import { Town } from '../../cluster/virtual-clusters.ts'
 import { cloningPort } from '../../runtime/cloning-port.ts'
@@ -224,34 +223,5 @@ describe.each(
     expect(received).toEqual(range(300).slice(44))
     expect([b, c].map((cluster) => cluster.stats().messaging.unhandled)).toEqual([44, 300])
     expect(warnings).toEqual([expect.stringContaining('no handler')])
-  })
-
-  describe('between members without streams', () => {
-    const layers = LAYERS.map((layer) => ({ ...layer, featureBit: undefined }))
-    const withoutStreams = (surroundings) => cloningPort(surroundings, layers)
-
-    it('are limited to 500 a second for each peer, and leave even behind requests and before close()', async () => {
-      const { town, a, b, c } = await trioBehind(withoutStreams)
-      const received = [listen(b), listen(c)]
-      for (const index of range(100)) void codeOf(a.ask('m1', index))
-      for (const name of ['m1', 'm2']) expect(range(501).filter((index) => a.send(name, index))).toEqual(range(500))
-      void a.close()
-      await town.run(100)
-      expect(received.map(({ length }) => length)).toEqual([600, 500])
-    })
-
-    it('are not delayed by retransmissions, and run each handler once', async () => {
-      const { town, a, b, c } = await trioBehind(withoutStreams)
-      const slow = []
-      const quick: Promise<unknown>[] = []
-      b.on('message', ({ data, reply }) => (data === 'quick' ? reply(data) : slow.push(data)))
-      listen(c)
-      for (const index of range(1000)) {
-        void codeOf(a.ask('m1', index, { timeoutMs: 5000 }))
-        quick.push(codeOf(a.ask(`m${1 + (index % 2)}`, 'quick', { timeoutMs: 20 })))
-        await town.run(4)
-      }
-      expect([new Set(await town.settled(Promise.all(quick))), slow]).toEqual([new Set(['quick']), range(1000)])
-    })
   })
 })
