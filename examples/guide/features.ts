@@ -21,7 +21,7 @@ await cluster.setMetadata({ http: 8080 }) // a few bytes that describe this memb
 
 // #region presence
 await cluster.presence.synced({ timeoutMs: 30_000 }) // there is no default timeout
-const entries = cluster.presence.get('online/ada') // prefer this to find(), which scans all entries
+const entries = cluster.presence.get('online/ada') // one for each member that has set this key
 cluster.presence.on('change', ({ member, changed, deleted }) => console.log(member.name, changed, deleted))
 // #endregion
 

@@ -1,9 +1,17 @@
 import { RollcallError } from '../../errors.ts'
 import { sizeOf, type WireRecord } from './frames.ts'
+import { PrefixIndex } from './prefix-index.ts'
 
 export interface Entry {
   readonly record: WireRecord
   readonly value: unknown
+}
+
+/** A key's current entry. A deleted one has no record, and stays in the index until that is rebuilt. */
+interface Slot {
+  readonly key: string
+  record: WireRecord | undefined
+  value: unknown
 }
 
 function refuse(): never {
@@ -16,33 +24,55 @@ const READ_ONLY: PropertyDescriptorMap = { set: { value: refuse }, delete: { val
 export class Entries {
   /** Handed to the user. A real map, so that it prints, compares and clones like one. */
   readonly values: ReadonlyMap<string, unknown> = Object.defineProperties(new Map(), READ_ONLY)
-  readonly #records = new Map<string, WireRecord>()
+  readonly #slots = new Map<string, Slot>()
+  #index = new PrefixIndex<Slot>()
   #bytes = 0
-
-  get records(): ReadonlyMap<string, WireRecord> {
-    return this.#records
-  }
+  /** The deleted slots in the index. Bound: the entries. */
+  #deleted = 0
 
   get bytes(): number {
     return this.#bytes
   }
 
+  records(): (readonly [key: string, record: WireRecord | undefined])[] {
+    return Array.from(this.#slots.values(), ({ key, record }) => [key, record])
+  }
+
+  /** The entries whose key has the prefix, in the order of `values`. */
+  find(prefix: string): readonly { readonly key: string; readonly value: unknown }[] {
+    return this.#index.find(prefix).filter(({ record }) => record !== undefined)
+  }
+
   /** How many bytes {@link Entries.write} would add. */
   growth(key: string, entry: Entry | undefined): number {
-    return sizeOf(entry?.record) - sizeOf(this.#records.get(key))
+    return sizeOf(entry?.record) - sizeOf(this.#slots.get(key)?.record)
   }
 
   /** Without an entry, the key is deleted. Returns whether anything has changed. */
   write(key: string, entry: Entry | undefined): boolean {
-    if (this.#records.get(key) === entry?.record) return false
-    this.#bytes += this.growth(key, entry)
-    if (entry === undefined) {
-      this.#records.delete(key)
-      Map.prototype.delete.call(this.values, key)
-    } else {
-      this.#records.set(key, entry.record)
-      Map.prototype.set.call(this.values, key, entry.value)
-    }
+    const known = this.#slots.get(key)
+    if (known?.record === entry?.record) return false
+    const slot = known ?? this.#add(key)
+    this.#bytes += sizeOf(entry?.record) - sizeOf(slot.record)
+    slot.record = entry?.record
+    slot.value = entry?.value
+    if (entry === undefined) this.#delete(key)
+    else Map.prototype.set.call(this.values, key, entry.value)
     return true
+  }
+
+  #add(key: string): Slot {
+    const slot: Slot = { key, record: undefined, value: undefined }
+    this.#slots.set(key, slot)
+    this.#index.add(slot)
+    return slot
+  }
+
+  #delete(key: string): void {
+    this.#slots.delete(key)
+    Map.prototype.delete.call(this.values, key)
+    if (++this.#deleted <= this.#slots.size) return
+    this.#index = new PrefixIndex(this.#slots.values())
+    this.#deleted = 0
   }
 }
