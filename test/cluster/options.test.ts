@@ -20,7 +20,7 @@ function problemsOf(written: unknown): readonly string[] {
 const DEFAULTS = {
   name: undefined, host: '0.0.0.0', port: 7390, advertise: { host: undefined, port: undefined }, cluster: 'default', seeds: [], allow: undefined,
   keys: [], sealing: 'accept', settings: profileSettings('lan'), unref: false, leaveOn: [], observe: false, metadata: null, readMetadata: undefined, admit: undefined,
-  thread: false, hungAfterMs: 30_000,
+  thread: false, hungAfterMs: 30_000, omitted: expect.any(Object),
 }
 
 const LONGEST_HOST = 'h'.repeat(253)

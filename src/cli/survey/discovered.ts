@@ -3,7 +3,7 @@ import { Cluster, type KeyInput } from '../../index.ts'
 import { keyList } from '../../input/keys.ts'
 import type { DiscoverScope } from '../../runtime/port.ts'
 import type { Seed } from '../../runtime/seeds.ts'
-import type { Shared } from '../observer.ts'
+import { observerOptions, type Shared } from '../observer.ts'
 import { seedOf } from '../targets.ts'
 
 /** Each member has the whole list, so a few are enough. */
@@ -18,7 +18,7 @@ export async function discoveredSeeds(
   const all = keyList(shared.keys ?? []) as readonly KeyInput[]
   for (let first = 0; first < Math.max(1, all.length); first++) {
     const keys = [...all.slice(first), ...all.slice(0, first)]
-    await using observer = new Cluster({ ...shared, keys, discover, observe: true })
+    await using observer = new Cluster({ ...observerOptions(shared), keys, discover })
     // A key that finds nobody is expected here, and the command reports it if none does.
     observer.on('warning', () => {})
     await observer.start({ joinTimeoutMs })

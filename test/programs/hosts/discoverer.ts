@@ -24,16 +24,18 @@ if (role === 'primary') {
   const taken = createSocket('udp4').bind(DISCOVERY_GROUPS.machine.port)
   await once(taken, 'listening')
   const warnings: string[] = []
-  const blocked = new Cluster({ discover: 'machine' }).on('warning', ({ message }) => warnings.push(message))
+  const blocked = new Cluster({ cluster: 'shop', discover: 'machine' }).on('warning', ({ message }) =>
+    warnings.push(message),
+  )
   assert.equal((await blocked.start()).joined, false)
   assert.match(warnings.join('\n'), /EADDRINUSE.*use seeds/)
   await blocked.close()
   taken.close()
 
-  const first = new Cluster({ discover: 'machine' })
+  const first = new Cluster({ cluster: 'shop', discover: 'machine' })
   assert.equal((await first.start()).joined, true)
   await first.close()
   assert.equal(udpSockets(), 0)
   // The process must end by itself with this one running.
-  await new Cluster({ discover: 'machine', unref: true }).start()
+  await new Cluster({ cluster: 'shop', discover: 'machine', unref: true }).start()
 }

@@ -9,7 +9,7 @@ import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { rootOf, type Version } from '../../compatibility/builds.ts'
-import { ordinaryOptions, podName } from '../../ordinary.ts'
+import { ORDINARY_KEY, ordinaryOptions, podName } from '../../ordinary.ts'
 import { breakLinks, type Fault, runFaults, type Sides } from './firewall.ts'
 import type { Namespaces } from './namespaces.ts'
 import type { Report } from './partial-member.ts'
@@ -65,7 +65,12 @@ function countConnections(spaces: Namespaces, from: string, to: string): () => n
 
 async function checkGateway(spaces: Namespaces, fault: Fault): Promise<void> {
   console.log(`${fault.title}: the example gateway`)
-  const env = { UDP_PORT: '7400', HTTP_PORT: '8080', ROLLCALL_SEEDS: `${hostOf('api-1')}:7400` }
+  const env = {
+    UDP_PORT: '7400',
+    HTTP_PORT: '8080',
+    ROLLCALL_SEEDS: `${hostOf('api-1')}:7400`,
+    ROLLCALL_KEY: ORDINARY_KEY,
+  }
   for (const [space, example] of Object.entries(EXAMPLES)) {
     addHost(spaces, space)
     spaces.spawn(space, `../../../examples/gateway/${example}.js`, [], { ...env, NAME: space, HOST: hostOf(space) })

@@ -157,7 +157,8 @@ class RealStage implements Stage {
 
   #spawnMember(name: string): ChildProcess {
     const host = this.#host(name)
-    host.process = this.#spaces.spawn(name, 'member.js', [JSON.stringify(optionsOf(this.#scenario, name))])
+    const options = { sealing: 'accept', ...optionsOf(this.#scenario, name) }
+    host.process = this.#spaces.spawn(name, 'member.js', [JSON.stringify(options)])
     const { process } = host
     process.on('message', (report) => {
       if (host.process === process) host.reports.push(report as Report)

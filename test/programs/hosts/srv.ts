@@ -22,7 +22,7 @@ const RECORDS = [
 ]
 
 async function member(spaces: Namespaces, options: object, space = 'b') {
-  const child = spaces.spawn(space, 'member.js', [JSON.stringify({ port: 0, ...options })])
+  const child = spaces.spawn(space, 'member.js', [JSON.stringify({ port: 0, sealing: 'accept', ...options })])
   const state = { size: 0, warnings: '' }
   child.on('message', (report: Report) => {
     state.size = report.list.length
@@ -43,7 +43,7 @@ async function until(title: string, holds: () => boolean) {
 }
 
 async function check(spaces: Namespaces) {
-  const first = await member(spaces, { port: 7001 }, 'a')
+  const first = await member(spaces, { port: 7001, seeds: [] }, 'a')
   await member(spaces, { seeds: 'srv:_shop._udp.example.test' })
   await until("the record's port, beside port 0, a missing target and a hanging one", () => first.size === 2)
   await member(spaces, { seeds: 'srv:_shop._udp', thread: true })
