@@ -41,11 +41,11 @@ export interface Topic<T = unknown, M = unknown> {
    * Sends up to 1 MiB of plain data, binary data and dates to the other members that subscribe. The message is queued
    * within the call. The promise waits only under backpressure, and does not confirm delivery.
    *
-   * While start() is under way, up to 16 MiB of messages wait for the socket, once a `keys` function has returned.
-   * A subscriber that is not listed by then gets a `gap` in their place, so await start() if they must arrive.
+   * During start(), the message and the promise wait until the start has ended. A `local` subscriber gets it at once.
+   * While a `seeds` function runs, the promise does not wait, since that function may await it.
    *
-   * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent. Rejects with `ROLLCALL_STATE` before start(), if it
-   * cannot wait or the start fails, after leave(), and for an observer.
+   * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent. Rejects with `ROLLCALL_STATE` before start(), until a
+   * `keys` function has returned, if the start ends without a socket, after leave(), and for an observer.
    */
   publish(data: T): Promise<void>
   /**

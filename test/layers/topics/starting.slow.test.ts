@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Town } from '../../cluster/virtual-clusters.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName } from '../../ordinary.ts'
+import { record } from './support.ts'
 
 const outcomeOf = (call) =>
   call.then(
@@ -33,13 +34,13 @@ describe.each([false, true])('publish() during start(), with thread: %s,', (thre
     const atBind = () => next.self.host !== '0.0.0.0' && calls.push(outcomeOf(topic.publish({ key: 3 }))) > 0
     void next.waitFor(atBind)
     await town.run(733)
-    expect(own).toEqual([])
+    expect(own).toEqual([{ key: 1 }, { key: 2 }])
     await town.settled(old.leave())
     expect(await town.settled(started)).toBe('resolved')
     await town.run(2000)
     expect(await Promise.all(calls)).toEqual(['resolved', 'resolved', 'resolved'])
     expect(own).toEqual([{ key: 1 }, { key: 2 }, { key: 3 }])
-    expect([own, ['gap']]).toContainEqual(heard)
+    expect(heard).toEqual(own)
   })
 
   it('rejects with the cause if the start fails', async () => {
@@ -56,15 +57,15 @@ describe.each([false, true])('publish() during start(), with thread: %s,', (thre
     expect(await call).toMatchObject({ code: 'ROLLCALL_STATE' })
   })
 
-  it('lets 16 MiB wait, and refuses only the excess', async () => {
-    const { town, old, topic } = await reload()
-    const calls = Array.from({ length: 17 }, () => outcomeOf(topic.publish(new Uint8Array(1_048_000))))
+  it('lets 80 MiB wait for the socket, and refuses only the excess', async () => {
+    const { town, next, topic } = await reload()
+    const calls = Array.from({ length: 81 }, () => outcomeOf(topic.publish(new Uint8Array(1_048_000))))
     expect(await calls.pop()).toMatchObject({
       code: 'ROLLCALL_STATE',
       message: expect.stringContaining('await start()'),
     })
-    await town.settled(old.leave())
-    expect(await town.settled(Promise.all(calls))).toEqual(Array(16).fill('resolved'))
+    expect(await Promise.race([...calls, town.run(100).then(() => 'waiting')])).toBe('waiting')
+    await town.settled(next.close())
   })
 
   it('rejects at once until a keys function has returned, and waits after that', async () => {
@@ -85,6 +86,78 @@ describe.each([false, true])('publish() during start(), with thread: %s,', (thre
     const call = outcomeOf(next.topic('audit').publish('late'))
     await town.settled(cluster.leave())
     expect(await town.settled(call)).toBe('resolved')
+  })
+
+  /** A member whose seed does not reply before `heal()`. */
+  async function slowJoin(startOptions = {}) {
+    const town = new Town()
+    const [cache] = await town.members(1, ordinaryOptions('cache'))
+    const heard = record(cache)
+    let seeds = ['10.9.9.9:7390']
+    const options = { ...ordinaryOptions('shop'), seeds: () => seeds, thread }
+    const shop = town.make('shop', options)
+    const warnings = []
+    shop.on('warning', ({ message }) => warnings.push(message))
+    const started = outcomeOf(shop.start({ joinTimeoutMs: 30_000, ...startOptions }))
+    await town.run(317)
+    return { town, shop, started, heard, warnings, topic: shop.topic('t'), heal: () => (seeds = [cache.self.address]) }
+  }
+
+  it.each([2, 50])('reaches the subscribers among %i members without a gap', async (size) => {
+    const town = new Town()
+    const peers = await town.members(size - 1, ordinaryOptions('cache'))
+    const logs = peers.map((peer) => record(peer))
+    const shop = town.make('shop', { ...ordinaryOptions('shop'), seeds: peers[0].self.address, thread })
+    shop.once('join', () => void shop.topic('t').publish(2))
+    void shop.start()
+    const first = shop.topic('t').publish(1)
+    expect(await town.settled(first.then(() => shop.state))).toBe('running')
+    void shop.topic('t').publish(3)
+    await town.settled(shop.leave())
+    expect(logs).toEqual(peers.map(() => [1, 2, 3]))
+  })
+
+  it('waits for a slow join, but gives a local subscriber the message at once', async () => {
+    const { town, topic, heard, heal } = await slowJoin()
+    const own = []
+    topic.subscribe((data) => own.push(data), { local: true })
+    void topic.publish(1)
+    await town.run(1)
+    expect(own).toEqual([1])
+    heal()
+    await town.run(30_000)
+    expect([own, heard]).toEqual([[1], [1]])
+  })
+
+  it.each(['leave', 'close', 'timeout'])('resolves if a start with a socket ends by %s', async (end) => {
+    const { town, shop, started, topic } = await slowJoin({ required: true, joinTimeoutMs: 400 })
+    const call = outcomeOf(topic.publish(1))
+    if (end !== 'timeout') void shop[end]()
+    expect(await town.settled(started)).toBeInstanceOf(Error)
+    expect(await town.settled(call)).toBe('resolved')
+  })
+
+  it('gives up 80 MiB with a warning and a gap, and rejects no call', async () => {
+    const { town, topic, heard, heal, warnings } = await slowJoin()
+    const calls = Array.from({ length: 82 }, () => outcomeOf(topic.publish(new Uint8Array(1_048_000))))
+    expect(await town.settled(Promise.all(calls), 100)).toEqual(Array(82).fill('resolved'))
+    expect(warnings).toEqual([expect.stringContaining('can wait for start()')])
+    heal()
+    await town.run(30_000)
+    expect(heard).toEqual(['gap shop'])
+  })
+
+  it('lets a seeds function await a call that came before it', async () => {
+    const town = new Town()
+    const [cache] = await town.members(1, ordinaryOptions('cache'))
+    const heard = record(cache)
+    const seeds = () => logged.then(() => [cache.self.address])
+    const shop = town.make('shop', { ...ordinaryOptions('shop'), seeds, thread })
+    const started = shop.start()
+    const logged = shop.topic('t').publish(1)
+    expect(await town.settled(started, 1000)).toMatchObject({ joined: true })
+    await town.run(1000)
+    expect(heard).toEqual([1])
   })
 
   it('does not wait for the seeds', async () => {
