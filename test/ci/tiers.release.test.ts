@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { Checkout, ci, stepsOf, sumOfBudgets } from './checkout.ts'
-import { RELEASES } from '../compatibility/builds.ts'
+import { LAST_RELEASE } from '../compatibility/builds.ts'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
 import { LONG, RECORDED, SUITES } from '../vitest.config.ts'
 
@@ -72,7 +72,7 @@ it('stores the verdict of test:protocol under each file that it runs', () => {
 
 it('runs the campaigns before a release only after a change that they cover', () => {
   const checkout = new Checkout({
-    'test/compatibility/builds.ts': `  '${RELEASES.at(-1)}': 'HEAD',\n`,
+    'test/compatibility/builds.ts': `  '${LAST_RELEASE}': 'HEAD',\n`,
     'src/layers/lease.ts': '',
   })
   for (const folder of ['cluster', 'layers', 'properties', 'scenarios', 'sim/mutants', 'thread'])
@@ -102,8 +102,8 @@ it('can run any test file through test:only, as its steps do', () => {
 it('checks types, lint, format and the last release by default', () => {
   const { calls } = wholeRun()
   expect(calls).toContain('npm ci\nnpm run typecheck\nnpm run lint\nnpm run format -- --check\n')
-  const pattern = new RegExp(/--testNamePattern (.+?) test\/compatibility/.exec(calls)[1])
-  expect(RELEASES.filter((release) => pattern.test(`The contract of ${release}:`))).toEqual(RELEASES.slice(-1))
+  for (const name of ['stored', 'contract', 'api']) expect(calls).toContain(`test/compatibility/${name}.release.test.ts`)
+  expect(read('.ci/steps')).toContain(`\nlast_release=${LAST_RELEASE}\n`)
 })
 
 it("runs the README's test command, here and under the conditions of other machines", () => {

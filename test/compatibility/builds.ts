@@ -1,4 +1,4 @@
-/** Builds the published releases from git history on demand, with the compiler and dependencies of this checkout. */
+/** Builds releases from git history on demand, with the compiler and dependencies of this checkout. */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -7,29 +7,22 @@ import { output } from '../package/packed.ts'
 import { ROOT } from '../repository.ts'
 import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
 
+/** The last entry is the last release. The others have known bugs, which prove that a checker finds them. */
 const COMMITS = {
-  '0.1': 'e6f91bfaa02d4f03d79ba76d0a25a2844698b514',
-  '0.2': 'c7da9aac4b135d4c77fbbec9f9c96f98d52e54a1',
-  '0.3': 'd3608e23ef4cb06febbb0072a6b857d43393beae',
-  '0.4': '12052acee72e7c59dbb1a4c6fcafdf52e7b1ef13',
+  // 0.6 and 0.7 are each worse than the release before them: test/programs/regressions/main.release.test.ts.
   '0.5': 'cc9e92b2f9af711e538361124d5eb915afb4a995',
   '0.6': 'bec366436ec21216fc454aedc9e03267e1f272e1',
   '0.7': '6ddaed1a6a50fc2bb8f969bd91db3b93f7976f45',
-  '0.8': '6382df6b4f7d67e0cbc2a8bd11983b3c0cb3b620',
-  '0.9': 'a86616b84602c98430cbae47b4fb36abbb0fd45b',
-  '0.10': 'a266299137c9222c8cf9ce603a38b8a1349255c6',
-  '0.11': '51500b8f6348cafbf6d6953e6c19415d78e4b156',
-  '0.12': '804de028f0948bb7a74d03c25db7854c7b62f5eb',
-  '0.13': 'f57ba73e9938455c54ac47ab821fec0ee1de6e85',
+  // Three races at a join or leave: test/explorer/main.release.test.ts.
   '0.14': '8018ea21ee1ca57a2182c4c0d23e9f7549d28260',
-  '0.15': 'a33dd8732cfe42c2e45fca84152f7560786a0c84',
+  '0.16': '48cc80c9b30a3b06c0c2ae65db25f7fa8468d2fe',
 } as const
 
 export type Release = keyof typeof COMMITS
 export type Version = Release | 'current'
 type Command = 'rollcall' | 'rollcall-sim'
 
-export const RELEASES = Object.keys(COMMITS) as Release[]
+const RELEASES = Object.keys(COMMITS) as Release[]
 export const LAST_RELEASE = RELEASES.at(-1)!
 export const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
 
@@ -43,17 +36,6 @@ const BUILD_CONFIG = {
 }
 
 const roots = new Map<Version, string>([['current', ROOT]])
-
-/** A release and all later ones. */
-export function since(release: Release): Release[] {
-  return RELEASES.slice(RELEASES.indexOf(release))
-}
-
-/** Of the releases that have the same key, only the newest. So the last release is always among them. */
-export function newestOfEach(releases: readonly Release[], keyOf: (release: Release) => string): Release[] {
-  const keys = releases.map(keyOf)
-  return releases.filter((_, index) => keys.lastIndexOf(keys[index]!) === index)
-}
 
 /**
  * The root folder of a version's built package. The first use of a release blocks for seconds, so it must come before
@@ -95,7 +77,7 @@ export function cli(version: Version, name: Command, ...args: string[]): Promise
 }
 
 /** The name by which git knows a release. */
-export function commitOf(release: Release): string {
+function commitOf(release: Release): string {
   try {
     return outputSync(ROOT, 'git', 'rev-parse', '--verify', `${COMMITS[release]}^{commit}`).trim()
   } catch (cause) {
@@ -103,16 +85,6 @@ export function commitOf(release: Release): string {
       cause,
     })
   }
-}
-
-/** The text of a release's source file. It builds nothing. */
-export function sourceOf(release: Release, path: string): string {
-  return outputSync(ROOT, 'git', 'cat-file', 'blob', `${commitOf(release)}:${path}`)
-}
-
-/** Is equal for two releases if their files at these paths are. */
-export function listingOf(release: Release, ...paths: string[]): string {
-  return outputSync(ROOT, 'git', 'ls-tree', commitOf(release), '--', ...paths)
 }
 
 /** Copies the sources of a release into a folder: the given paths, or all. It builds nothing. */
@@ -142,8 +114,8 @@ function build(release: Release, archive: string): void {
     symlinkSync(join(ROOT, 'node_modules'), modules, 'junction')
     writeFileSync(join(folder, 'build.json'), JSON.stringify(BUILD_CONFIG))
     outputSync(folder, process.execPath, TSC, '--project', 'build.json')
-    // Since 0.4, a second step embeds the thread and merges the library's modules.
-    if (existsSync(join(folder, '.ci/bundle.mjs'))) outputSync(folder, process.execPath, '.ci/bundle.mjs')
+    // It embeds the thread and merges the library's modules.
+    outputSync(folder, process.execPath, '.ci/bundle.mjs')
     rmSync(modules)
     outputSync(folder, 'tar', '-cf', archive, '.')
   } finally {

@@ -1,5 +1,4 @@
 /** Compiles a user's program against the installed tarball of a version. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
 import { pack, Project, run } from '../package/packed.ts'
@@ -41,21 +40,4 @@ export async function errorsIn(program: string, version: Version = 'current'): P
   project.write('tsconfig.json', JSON.stringify(config))
   const { code, out, errors } = await run(project.folder, process.execPath, TSC)
   return code === 0 ? '' : `${out}${errors}exit code ${code}`
-}
-
-/**
- * Copies a version's declarations without their private fields, which make the classes of two builds incompatible.
- * Returns the path by which a program that is compiled against this build imports the copy.
- */
-export async function structuralCopy(version: Version): Promise<string> {
-  const project = await projectOf('current')
-  if (!existsSync(join(project.folder, version))) {
-    const built = join(rootOf(version), 'dist')
-    project.write(`${version}/package.json`, '{ "type": "module" }')
-    for (const path of readdirSync(built, { recursive: true, encoding: 'utf8' })) {
-      if (!/^(?:src|sim)\b.*\.d\.ts$/.test(path)) continue
-      project.write(join(version, 'dist', path), readFileSync(join(built, path), 'utf8').replaceAll('#private;', ''))
-    }
-  }
-  return `./${version}`
 }

@@ -1,4 +1,4 @@
-/** Direct messages, requests and broadcasts between all members of a fleet, which every release since 0.2 has. */
+/** Direct messages, requests and broadcasts between all members of a fleet. */
 import { randomUUID } from 'node:crypto'
 import { expect } from 'vitest'
 import type { Fleet, MemberProcess } from './fleet.ts'

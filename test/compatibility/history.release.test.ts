@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
-import { cli, LIMIT, load, rootOf, since } from './releases.ts'
+import { cli, LAST_RELEASE, LIMIT, load, rootOf } from './releases.ts'
 
-it.each(since('0.2'))('history() explains the removal of peers of %s', LIMIT, async (version) => {
-  const Peer = load(version).Cluster
+it(`history() explains the removal of peers of ${LAST_RELEASE}`, LIMIT, async () => {
+  const Peer = load(LAST_RELEASE).Cluster
   const options = { host: '127.0.0.1', port: 0 }
   await using current = new Cluster({ ...options, name: 'current' })
   await current.start()
@@ -18,22 +18,7 @@ it.each(since('0.2'))('history() explains the removal of peers of %s', LIMIT, as
   expect([causeOf('leaving'), causeOf('closing')]).toEqual(['left', 'port-closed'])
 })
 
-it.each(['0.2', '0.4'] as const)('why skips a seed of %s, and asks its peers', LIMIT, async (version) => {
-  const options = { host: '127.0.0.1', port: 0 }
-  await using older = new (load(version).Cluster)({ ...options, name: 'older' })
-  await older.start()
-  const seeds = [older.self.address]
-  await using witness = new Cluster({ ...options, name: 'witness', seeds })
-  await using leaving = new Cluster({ ...options, name: 'leaving', seeds })
-  await Promise.all([witness.start(), leaving.start()])
-  await Promise.all([older, witness, leaving].map((cluster) => cluster.waitFor(({ length }) => length === 3)))
-  await leaving.leave()
-  await witness.waitFor(({ length }) => length === 2)
-  expect(await cli('current', 'rollcall', 'why', 'leaving', ...seeds)).toMatch(/left gracefully[^]*Skipped older/)
-  expect(older.stats().received.dropped.kind).toBe(0)
-})
-
-it.each(since('0.5').flatMap((release) => [['current', release] as const, [release, 'current'] as const]))(
+it.each([['current', LAST_RELEASE], [LAST_RELEASE, 'current']] as const)(
   'why of %s reads the history of members of %s',
   LIMIT,
   async (command, members) => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet } from './fleet.ts'
-import { cli, LIMIT, temporaryFolder } from './releases.ts'
+import { cli, LAST_RELEASE, LIMIT, temporaryFolder } from './releases.ts'
 
 const folder = temporaryFolder()
 const POLL = { timeout: 60_000 }
@@ -23,11 +23,11 @@ function block(member) {
 }
 
 it.each(KEYS)(
-  'A member of 0.2 sees nothing of a busy peer, and sees a hung one fail and return, %s',
+  `Members of ${LAST_RELEASE} and this build see a peer become busy, hang and return, %s`,
   LIMIT,
   async (_title, options) => {
     const fleet = new Fleet(options)
-    const peers = [await fleet.start('old', '0.2'), await fleet.start('new', 'current')]
+    const peers = [await fleet.start('old', LAST_RELEASE), await fleet.start('new', 'current')]
     const worker = await fleet.start('worker', 'current', { thread: true, hungAfterMs: 3000 })
     await fleet.runAll(({ cluster, state }) => {
       const log = (state.log = [])
@@ -47,16 +47,16 @@ it.each(KEYS)(
     )
     expect(await peers[0].run(({ cluster }) => cluster.ask('worker', 1))).toEqual({ echo: 1 })
     expect(await fleet.runAll(({ state }) => state.log)).toEqual([
-      ['leave failed', 'join alive'],
+      ['update alive', 'leave failed', 'join alive'],
       ['update alive', 'leave failed', 'join alive'],
       ['ROLLCALL_REMOVED'],
     ])
   },
 )
 
-it('The command line shows busy and hung members, even from the list of a member of 0.2', LIMIT, async () => {
+it(`The command line shows busy and hung members from the list of a member of ${LAST_RELEASE}`, LIMIT, async () => {
   const fleet = new Fleet()
-  const { address } = await fleet.start('old', '0.2')
+  const { address } = await fleet.start('old', LAST_RELEASE)
   const slow = await fleet.start('slow', 'current', { thread: true, hungAfterMs: LIMIT.timeout })
   const stuck = await fleet.start('stuck', 'current', { thread: true, hungAfterMs: 2000 })
   const resumes = [block(slow), block(stuck)]

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { ROOT } from '../repository.ts'
 import { Fleet } from './fleet.ts'
-import { LIMIT } from './releases.ts'
+import { LAST_RELEASE, LIMIT } from './releases.ts'
 
 const [OLD, NEW] = [0, 1].map(() => randomBytes(32).toString('base64'))
 
@@ -85,28 +85,28 @@ it('Five processes rotate a key through a file under load, with one frozen durin
   }
 })
 
-it('A 0.2 member relays fingerprints without an update event, and rollcall keys names it', LIMIT, async () => {
+it(`rollcall keys follows a rotation beside ${LAST_RELEASE}, which causes no update event`, LIMIT, async () => {
   const { publish, keys } = operator()
   const fleet = new Fleet({ keys: [OLD] })
-  const { address } = await fleet.start('old', '0.2')
+  const { address } = await fleet.start('old', LAST_RELEASE)
   await fleet.start('x'.repeat(96), 'current', { metadata: 'x'.repeat(509) })
   await fleet.runAll(({ cluster, state }) => void cluster.on('update', () => (state['updated'] = true)))
-  expect(await keys(address)).toMatchObject({ code: 0, ready: false, blockers: [{ name: 'old', reason: 'legacy' }] })
+  expect(await keys(address)).toMatchObject({ code: 0, ready: true, blockers: [] })
   publish(NEW, OLD)
-  expect(await keys(address)).toMatchObject({ ready: false, incompatible: ['x'.repeat(96)] })
+  expect(await keys(address)).toMatchObject({ ready: false, incompatible: ['old', 'x'.repeat(96)] })
   for (const [call, key, file] of [
     ['add', NEW, [OLD, NEW]],
     ['use', NEW, [NEW, OLD]],
     ['remove', OLD, [NEW]],
   ] as const) {
     publish(...file)
-    expect(await keys(address, '--ignore', 'old', '--wait', '0')).toMatchObject({
+    expect(await keys(address, '--wait', '0')).toMatchObject({
       code: 3,
-      blockers: [{ reason: 'keys' }],
+      blockers: [{ reason: 'keys' }, { reason: 'keys' }],
       incompatible: [],
     })
     await fleet.runAll(({ cluster }, method, argument) => cluster.keys[method](argument), call, key)
-    expect(await keys(address, '--ignore', 'old', '--wait', '20s')).toMatchObject({ code: 0, ready: true })
+    expect(await keys(address, '--wait', '20s')).toMatchObject({ code: 0, ready: true })
   }
   expect(await fleet.runAll(({ state, leaves }) => [state, leaves])).toEqual([
     [{}, []],

@@ -1,15 +1,15 @@
-/** The lease's generated scenarios, with the lease layer of 0.3 in some members. */
+/** The lease's generated scenarios, with the lease layer of the last release in some members. */
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { LEASE } from '../../src/layers/lease/layer.ts'
 import { playGenerated } from '../layers/lease/generated.ts'
-import { LIMIT, rootOf } from './releases.ts'
+import { LAST_RELEASE, LIMIT, rootOf } from './releases.ts'
 
 it.each([
   [['a', 'c'], 1],
   [['b', 'x'], 31],
-])('With %j on 0.3, a lease never has two holders or a falling token', LIMIT, async (old, firstSeed) => {
-  const { LEASE: released } = await import(join(rootOf('0.3'), 'dist/src/layers/lease/layer.js'))
+])(`With %j on ${LAST_RELEASE}, a lease never has two holders or a falling token`, LIMIT, async (old, firstSeed) => {
+  const { LEASE: released } = await import(join(rootOf(LAST_RELEASE), 'dist/src/layers/lease/layer.js'))
   const current = { ...LEASE }
   const spy = vi
     .spyOn(LEASE, 'create')

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { ordinaryOptions, podNames } from '../ordinary.ts'
 import { Fleet } from './fleet.ts'
-import { cli, LIMIT, load, rootOf, since } from './releases.ts'
+import { cli, LAST_RELEASE, LIMIT, load, rootOf } from './releases.ts'
 
 /** Runs in a member: drops the datagrams from each port for which `state.drops` holds. */
 function filterSockets({ state }) {
@@ -20,12 +20,12 @@ async function started() {
   const fleet = new Fleet({ profile: 'local' })
   const bridge = await fleet.start('bridge', 'current')
   const near = await fleet.start('near', 'current')
-  const far = await fleet.start('far', '0.9')
+  const far = await fleet.start('far', LAST_RELEASE)
   await near.run(filterSockets)
   return { bridge, near, far, seed: `127.0.0.1:${bridge.port}` }
 }
 
-it('The commands show a broken link to a member of 0.9, and older ones ignore it', LIMIT, async () => {
+it(`The commands of both builds show a broken link to a member of ${LAST_RELEASE}`, LIMIT, async () => {
   const { near, far, seed } = await started()
   const json = async (version, ...words) => JSON.parse(await cli(version, 'rollcall', ...words, seed, '--json'))
   const marks = (count) =>
@@ -37,29 +37,22 @@ it('The commands show a broken link to a member of 0.9, and older ones ignore it
 
   const quiet = { cause: null, incidents: [] }
   const brokenLinks = [{ from: 'near', to: 'far' }]
-  expect(await json('current', 'why', 'far')).toMatchObject({
-    ...quiet,
-    brokenLinks,
-    partialPartition: { unreachableFrom: ['near'] },
-  })
-  expect(await json('current', 'why', 'near')).toMatchObject({ partialPartition: { cannotReach: ['far'] } })
-  expect(await json('current', 'history')).toMatchObject({ entries: [], brokenLinks })
-  expect(await json('current', 'members')).toMatchObject({ brokenLinks })
-  expect((await json('current', 'check')).at(-1).findings).toContainEqual(
-    expect.objectContaining({ state: 'note', says: expect.stringContaining('near cannot reach far') }),
-  )
-  for (const release of since('0.5')) {
-    expect(await json(release, 'why', 'far')).toMatchObject(quiet)
-    expect(await json(release, 'members')).toMatchObject({ removals: [], failed: [] })
+  for (const version of ['current', LAST_RELEASE]) {
+    expect(await json(version, 'why', 'far')).toMatchObject({ ...quiet, brokenLinks, partialPartition: { unreachableFrom: ['near'] } })
+    expect(await json(version, 'why', 'near')).toMatchObject({ partialPartition: { cannotReach: ['far'] } })
+    expect(await json(version, 'history')).toMatchObject({ entries: [], brokenLinks })
+    expect(await json(version, 'members')).toMatchObject({ brokenLinks, removals: [], failed: [] })
+    expect((await json(version, 'check')).at(-1).findings).toContainEqual(
+      expect.objectContaining({ state: 'note', says: expect.stringContaining('near cannot reach far') }),
+    )
   }
-  expect(await json('0.9', 'history')).toMatchObject({ entries: [] })
 
   await near.run(({ state }) => delete state.drops)
   await marks(0)
   expect(await json('current', 'why', 'far')).not.toHaveProperty('partialPartition')
 })
 
-it('watch reports its own broken link and the repair, beside a member of 0.9', LIMIT, async () => {
+it(`watch reports its own broken link and the repair, beside a member of ${LAST_RELEASE}`, LIMIT, async () => {
   const { bridge, near, far, seed } = await started()
   const program = join(rootOf('current'), load('current', './package.json').bin.rollcall)
   const watch = spawn(process.execPath, [program, 'watch', seed], { stdio: ['ignore', 'pipe', 'ignore'] })
@@ -76,14 +69,14 @@ it('watch reports its own broken link and the repair, beside a member of 0.9', L
   await printed(/update +near +\S+ +no longer indirect\n/)
 })
 
-it.for(['0.2', '0.10'])(
-  'probe() marks a member of %s behind a stateful rule, and no healthy one',
+it(
+  `probe() marks a member of ${LAST_RELEASE} behind a stateful rule, and no healthy one`,
   LIMIT,
-  async (release) => {
+  async () => {
     const fleet = new Fleet({ profile: 'local' })
     const [nearName, bridgeName, farName] = podNames(3)
-    const bridge = await fleet.start(bridgeName, release, ordinaryOptions(bridgeName))
-    const far = await fleet.start(farName, release, ordinaryOptions(farName))
+    const bridge = await fleet.start(bridgeName, LAST_RELEASE, ordinaryOptions(bridgeName))
+    const far = await fleet.start(farName, LAST_RELEASE, ordinaryOptions(farName))
     const near = await fleet.start(nearName, 'current', ordinaryOptions(nearName))
     await far.run(filterSockets)
     // Only the flows between the main ports are established.

@@ -1,22 +1,25 @@
-/** A user's project after an upgrade: the unchanged examples of a release, with this build installed as `rollcall`. */
+/** A user's project after an upgrade: the examples of the last release, with this build installed as `rollcall`. */
 import { spawn } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { ROOT } from '../repository.ts'
-import { type Release, rootOf } from './builds.ts'
+import { applySteps, BROKEN_EXAMPLES } from './breaks.ts'
+import { extract, LAST_RELEASE, TSC } from './builds.ts'
+import { outputSync } from './store.ts'
 
-export function createUpgradedProject(release: Release, project: string): void {
-  for (const path of ['examples', 'dist/examples', 'tsconfig.json']) {
-    cpSync(join(rootOf(release), path), join(project, path), { recursive: true })
-  }
+/** Applies the upgrade steps to the examples, and compiles them. */
+export function createUpgradedProject(project: string): void {
+  extract(LAST_RELEASE, project, 'examples', 'tsconfig.json')
+  applySteps(project, BROKEN_EXAMPLES)
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
   mkdirSync(join(project, 'node_modules'))
   symlinkSync(ROOT, join(project, 'node_modules/rollcall'), 'junction')
   for (const name of ['@types', 'fast-check', 'vitest']) {
     symlinkSync(join(ROOT, 'node_modules', name), join(project, 'node_modules', name), 'junction')
   }
+  outputSync(project, process.execPath, TSC, '--noCheck')
 }
 
 /** Starts an example that runs until it is stopped, at the latest when the test ends. */

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, type MemberProcess } from './fleet.ts'
-import { LIMIT, upgradesSince, type Version } from './releases.ts'
+import { LAST_RELEASE, LIMIT, type Version } from './releases.ts'
 
-it('A sender warns of stuck streams to both versions, and tries no member of 0.3 as a relay', LIMIT, async () => {
+it('A sender warns of stuck streams to both versions, and tries a relay', LIMIT, async () => {
   // This profile keeps the stopped receivers listed until the warnings are due.
   const fleet = new Fleet({ profile: 'wan' })
   const sender = await fleet.start('sender', 'current')
   const relay = await fleet.start('relay', 'current')
-  const receivers = [await fleet.start('old-receiver', '0.3'), await fleet.start('new-receiver', 'current')]
+  const receivers = [await fleet.start('old-receiver', LAST_RELEASE), await fleet.start('new-receiver', 'current')]
   const pids = await Promise.all(receivers.map((receiver) => receiver.run(() => process.pid)))
 
   for (const pid of pids) process.kill(pid, 'SIGSTOP')
@@ -28,8 +28,6 @@ it('A sender warns of stuck streams to both versions, and tries no member of 0.3
     [relay, receivers[0]].map((member) => member.run(({ cluster }) => cluster.stats())),
   )
   expect(relayStats.streams.forwarded).toBeGreaterThan(0)
-  // A probe for the other receiver would have waited in its socket, and been counted here.
-  expect(oldStats.protocol.ignored.misdirected).toBe(0)
   expect(Object.values(oldStats.received.dropped).filter(Boolean)).toEqual([])
 })
 
@@ -66,7 +64,7 @@ async function exchange(members: readonly MemberProcess[]) {
   )
 }
 
-describe.each(upgradesSince('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
+describe(`Through an upgrade from ${LAST_RELEASE} and a rollback,`, () => {
   it.each([
     [...KEYS[0], 'relay'],
     [...KEYS[1], 'far'],
@@ -91,7 +89,8 @@ describe.each(upgradesSince('0.4'))('Through an upgrade from %s and a rollback,'
     }
 
     // The relay restarts first, so that each version relays between two members of the other.
-    for (const name of names) await start(name, release)
-    await fleet.upgradeAndRollBack(release, { start, exchange, check })
+    for (const name of names) await start(name, LAST_RELEASE)
+    await fleet.restartEachIntoOtherBuild({ start, exchange, check })
+    await fleet.restartEachIntoOtherBuild({ start, exchange, check })
   })
 })

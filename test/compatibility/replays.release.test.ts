@@ -2,22 +2,31 @@
 import { describe, expect, it } from 'vitest'
 import { sample } from '../full.ts'
 import { missingFields } from './fields.ts'
-import { LIMIT, since, upgradesSince } from './releases.ts'
-import { filesIn, readArchive } from './stored/archive.ts'
+import { LIMIT } from './releases.ts'
+import { ARCHIVED, filesIn, foldersOf, readArchive } from './stored/archive.ts'
 import { SERVICE_SWARM, SWARM } from './stored/inputs.ts'
-import { scenarioKindsOf } from './stored/scenarios.ts'
+import { SCENARIO_KINDS } from './stored/scenarios.ts'
 import { saved, simulate } from './stored/simulator.ts'
+
+const NEWEST_FIRST = ARCHIVED.toReversed()
+
+/** Each folder of the release's archive, with each word whose smallest scenario is replayed. */
+function replaysOf(release: string) {
+  return foldersOf(readArchive(release)).flatMap((kind) => SCENARIO_KINDS[kind]?.replays?.map((word) => [kind, word]) ?? [])
+}
 
 /** Small clusters first, since they cost least to play. */
 function bySize(one: string, other: string): number {
   return JSON.parse(one).members - JSON.parse(other).members || one.length - other.length
 }
 
-describe.each(sample(since('0.5').toReversed()))('This build replays a scenario of %s', LIMIT, (release) => {
-  const files = readArchive(release)
-  const cases = scenarioKindsOf(release).flatMap(([kind, { replays = [] }]) => replays.map((word) => [kind, word]))
+const WITH_REPLAYS = NEWEST_FIRST.filter((release) => replaysOf(release).length > 0)
+const WITH_SERVICE = NEWEST_FIRST.filter((release) => 'service.json' in readArchive(release))
 
-  it.each(cases)('from %s/ with %s', async (kind, word) => {
+describe.each(sample(WITH_REPLAYS))('This build replays a scenario of %s', LIMIT, (release) => {
+  const files = readArchive(release)
+
+  it.each(replaysOf(release))('from %s/ with %s', async (kind, word) => {
     const texts = filesIn(files, kind).map(([, text]) => text)
     const [smallest] = texts.filter((text) => text.includes(word)).toSorted(bySize)
     const scenario = JSON.parse(smallest)
@@ -27,7 +36,7 @@ describe.each(sample(since('0.5').toReversed()))('This build replays a scenario 
   })
 })
 
-it.each(upgradesSince('0.1'))('This build adds a swarm result of %s with all JSON fields', LIMIT, async (release) => {
+it.each(sample(NEWEST_FIRST))('This build adds a swarm result of %s with all JSON fields', LIMIT, async (release) => {
   const text = readArchive(release)['swarm.json']
   const before = JSON.parse(text)
   const { json: now } = await simulate(`${SWARM} --seeds 3..3 --add ${saved(text)}`)
@@ -37,10 +46,10 @@ it.each(upgradesSince('0.1'))('This build adds a swarm result of %s with all JSO
   expect(missingFields({ ...before, seeds: [1, 2] }, now)).toEqual([])
 })
 
-it.each(upgradesSince('0.3'))('This build extends the swarm of a service of %s', LIMIT, async (release) => {
-  const file = saved(readArchive(release)['service.json'])
-  const { json: now, notices } = await simulate(`${SERVICE_SWARM} --seeds 2..2 --add ${file}`)
+it.each(sample(WITH_SERVICE))('This build extends the swarm of a service of %s', LIMIT, async (release) => {
+  const text = readArchive(release)['service.json']
+  const { json: now, notices } = await simulate(`${SERVICE_SWARM} --seeds 2..2 --add ${saved(text)}`)
   expect(now).toMatchObject({ worlds: 2 })
-  if (since('0.5').includes(release)) expect(notices).not.toContain('generator')
+  if (JSON.parse(text).flags.worlds.generator !== undefined) expect(notices).not.toContain('generator')
   else expect(notices).toMatch(/the random.* generator/)
 })

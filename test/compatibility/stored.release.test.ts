@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { parsePeers } from '../../src/runtime/saved-peers/format.ts'
 import { missingFields } from './fields.ts'
-import { LIMIT, load, type Release, RELEASES, since } from './releases.ts'
-import { type Files, filesIn, readArchive } from './stored/archive.ts'
+import { LAST_RELEASE, LIMIT, load } from './releases.ts'
+import { ARCHIVED, type Files, filesIn, foldersOf, readArchive } from './stored/archive.ts'
 import {
   FIREWALL_SWARM,
   keyFilesWith,
@@ -13,35 +13,30 @@ import {
   SLOW_SWARM,
   SWARM,
 } from './stored/inputs.ts'
-import { scenarioKindsOf } from './stored/scenarios.ts'
 import { saved, simulate } from './stored/simulator.ts'
 
 /** Swarms in two parts. `second` is the command that wrote the second part. */
 const MERGED = [
   {
     title: 'a sharded swarm',
-    first: '0.3',
     name: 'shard',
     second: `${SWARM} --seeds 1..2 --shard 2/2`,
     expected: { worlds: 2 },
   },
   {
     title: 'rollouts and partial partitions',
-    first: '0.10',
     name: 'rollout',
     second: `${ROLLOUT_SWARM} --seeds 3..4`,
     expected: { worlds: 4, exercised: { usedRollout: true } },
   },
   {
     title: 'firewalls',
-    first: '0.11',
     name: 'firewall',
     second: `${FIREWALL_SWARM} --seeds 3..4`,
     expected: { worlds: 4 },
   },
   {
     title: 'slow services under a steady load',
-    first: '0.12',
     name: 'slow',
     second: `${SLOW_SWARM} --seeds 3..4`,
     expected: { worlds: 4 },
@@ -65,13 +60,26 @@ function fingerprintsOf(keys: unknown): string[] {
   return new Cluster({ keys }).keys.fingerprints
 }
 
-describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) => {
+it('Every release has its archive', () => {
+  const minor = Number(LAST_RELEASE.split('.')[1])
+  expect(ARCHIVED).toEqual(Array.from({ length: minor }, (_, index) => `0.${index + 1}`))
+})
+
+it('The scenarios of 0.1 keep their field expert', () => {
+  const files = readArchive('0.1')
+  const texts = Object.values(files).filter((text) => JSON.parse(text).settings?.expert !== undefined)
+  expect(texts).toHaveLength(301)
+  for (const text of texts)
+    expect(JSON.parse(scenarioText(parseScenario(text))).settings.expert).toEqual(JSON.parse(text).settings.expert)
+})
+
+// A kind of file is in every archive from the release that introduced it.
+describe.each(ARCHIVED)('What %s stored opens in this build:', LIMIT, (release) => {
   const files: Files = readArchive(release)
   const json = (name: string) => JSON.parse(files[name])
   const path = (name: string) => saved(files[name])
-  const isSince = (first: Release) => since(first).includes(release)
 
-  it.each(scenarioKindsOf(release).map(([kind]) => kind))('the scenarios in %s/', (kind) => {
+  it.each(foldersOf(files))('the scenarios in %s/', (kind) => {
     for (const [name, text] of filesIn(files, kind)) expectOpensWhole(text, name)
   })
 
@@ -79,7 +87,8 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     const before = json('run.json')
     const { json: now } = await simulate(`run --scenario ${path('saved.json')}`)
     expect(now).toMatchObject({ scenario: before.scenario, report: { outcome: { ok: true }, faults: { crash: 1 } } })
-    expect(missingFields(before, now)).toEqual([])
+    // Nothing reads this output back. Its `told` repeated `event`, and the changelog lists its removal.
+    expect(missingFields(before, now).filter((field) => !field.includes('.told'))).toEqual([])
   })
 
   it.concurrent('a swarm result, which merges with all JSON fields', async () => {
@@ -92,14 +101,14 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     expect(missingFields({ ...before, seeds: [1, 2] }, now)).toEqual([])
   })
 
-  if (!isSince('0.2')) return
+  if (!('rollcall.key' in files)) return
 
   it.concurrent('the output of rollcall key, as a key file', () => {
     const text = files['rollcall.key']
     expect(fingerprintsOf(Buffer.from(text))).toEqual(fingerprintsOf(Buffer.from(text, 'base64')))
   })
 
-  if (!isSince('0.3')) return
+  if (!('fingerprints.json' in files)) return
 
   it.concurrent('a key file in each form, with the same keys in the same order', () => {
     const key = files['rollcall.key'].trim()
@@ -126,11 +135,11 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     const own = await simulate(`${SERVICE_SWARM} --seeds 2..2`)
     const { json: now, notices } = await simulate(`merge ${path('service.json')} ${own.file}`)
     expect(now).toMatchObject({ worlds: 2 })
-    if (isSince('0.5')) expect(notices).not.toContain('generator')
+    if (json('service.json').flags.worlds.generator !== undefined) expect(notices).not.toContain('generator')
     else expect(notices).toMatch(/the random.* generator/)
   })
 
-  it.concurrent.each(MERGED.filter(({ first }) => isSince(first)))(
+  it.concurrent.each(MERGED.filter(({ name }) => `${name}-merged.json` in files))(
     'two results of $title, which merge with all JSON fields, also with one of this build',
     async ({ name, second, expected }) => {
       const { version: _, ...totals } = json(`${name}-merged.json`)
@@ -142,12 +151,32 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     },
   )
 
-  if (!isSince('0.6')) return
+  if (!('triggered-run.json' in files)) return
 
   it.concurrent('a scenario with host names, a triggered step and connection resets, which replays', async () => {
     const { json: now } = await simulate(`run --scenario ${path('triggered/1.json')}`)
     // The steps cause the other faults. How many datagrams meet a closed port depends on the protocol's traffic.
     const faults = { ...json('triggered-run.json').report.faults, refused: expect.any(Number) }
     expect(now).toMatchObject({ scenario: json('triggered/1.json'), report: { outcome: { ok: true }, faults } })
+  })
+
+  if (!('failing.json' in files)) return
+
+  it.concurrent('a swarm result with a failure, which merges with that failure whole', async () => {
+    const { failures } = json('failing.json')
+    expect(failures).toHaveLength(1)
+    // `again` is a second copy of the scenario, which results no longer have.
+    const { again, ...failure } = failures[0]
+    if (again !== undefined) expect(again.scenario).toEqual(failure.scenario)
+    const { json: now } = await simulate(`merge ${path('failing.json')}`, 1)
+    expect(now.failures).toMatchObject([failure])
+  })
+
+  it.concurrent('the scenarios of that failure, which still fail', async () => {
+    const [{ file, drawn, examined }] = json('failing.json').failures
+    for (const name of [file, drawn]) {
+      const { json: now } = await simulate(`run --scenario ${path(name)} --service failing.mjs`, 1)
+      expect(now.report.outcome).toMatchObject({ ok: false, kind: 'safety', checker: examined.outcome.checker })
+    }
   })
 })

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { RELEASES } from '../compatibility/builds.ts'
+import { LAST_RELEASE } from '../compatibility/builds.ts'
 import { repositoryFiles, ROOT } from '../repository.ts'
 import { LIMIT_MS, pack, Project } from './packed.ts'
 
@@ -12,7 +12,7 @@ const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/a
 const THREAD = 'dist/src/net/thread/entry.js'
 
 /** The size that `npm pack` reports, and the bytes that the next release may add on purpose. */
-const LAST_TARBALL = { release: '0.15', bytes: 3_923_353, acceptedBytes: 0 }
+const LAST_TARBALL = { release: '0.16', bytes: 3_592_627, acceptedBytes: 0 }
 
 const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
 
@@ -35,7 +35,7 @@ describe('The tarball', () => {
   afterAll(() => project[Symbol.dispose]())
 
   it('is at most 10 % larger than that of the last release, apart from an accepted addition', () => {
-    expect(LAST_TARBALL.release).toBe(RELEASES.at(-1))
+    expect(LAST_TARBALL.release).toBe(LAST_RELEASE)
     expect(size - LAST_TARBALL.acceptedBytes).toBeLessThanOrEqual(1.1 * LAST_TARBALL.bytes)
   })
 

@@ -1,4 +1,4 @@
-/** The world that the contract suites of earlier releases expect, made from this build's public simulator alone. */
+/** The world that the contract suites of the last release expect, made from this build's public simulator alone. */
 import '../../../sim/node/index.ts'
 import { join } from 'node:path'
 import { Simulation } from '../../../sim/index.ts'

@@ -7,6 +7,7 @@ export const SERVICE_SWARM = `${SWARM} --service service.mjs`
 export const ROLLOUT_SWARM = 'swarm --workers 1 --replays 0 --service rollout.mjs'
 export const FIREWALL_SWARM = 'swarm --workers 1 --replays 0 --service firewall.mjs'
 export const SLOW_SWARM = 'swarm --workers 1 --replays 0 --service slow.mjs'
+export const FAILING_SWARM = 'swarm --workers 1 --replays 0 --service failing.mjs'
 
 const MODULES = {
   'service.mjs': 'export default { service() {} }',
@@ -15,6 +16,8 @@ const MODULES = {
   'firewall.mjs': "export default { service() {}, members: 3, faults: ['firewall'] }",
   'slow.mjs':
     "export default { service() {}, call: () => 1, members: 3, faults: ['slow-service'], calls: ['read'], callsPerSecond: 2 }",
+  'failing.mjs':
+    "export default { service() {}, members: 3, faults: ['crash'], invariants: { 'no host stops': (sim) => sim.running.length === sim.hosts.length } }",
   'backend.mjs':
     "export default { service() {}, backends: { store: { entry: new URL('store.mjs', import.meta.url) } } }",
   'store.mjs': "import { createServer } from 'node:net'; createServer().listen(6379)",

@@ -24,15 +24,15 @@ export function saved(text: string): string {
   return file
 }
 
-async function execute(line: string) {
+async function execute(line: string, status: number) {
   const words = [...line.split(' '), '--json']
   const { code, out, errors } = await run(folder, process.execPath, programOf('current', 'rollcall-sim'), ...words)
-  expect(code, `${line}\n${out}\n${errors}`).toBe(0)
+  expect(code, `${line}\n${out}\n${errors}`).toBe(status)
   return { json: JSON.parse(out), file: saved(out), notices: errors }
 }
 
-/** The command must succeed. Releases share many files, so each line runs only once. */
-export function simulate(line: string) {
-  if (!results.has(line)) results.set(line, execute(line))
+/** The command must exit with that status. Releases share many files, so each line runs only once. */
+export function simulate(line: string, status = 0) {
+  if (!results.has(line)) results.set(line, execute(line, status))
   return results.get(line)!
 }

@@ -1,23 +1,10 @@
-/** Real Socket.IO servers, some with the adapter of a release and some with that of this build. Each has one client. */
+/** Real Socket.IO servers in the members of a fleet. Each has one client. */
 import { randomUUID } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { beforeAll, describe, expect, it } from 'vitest'
-import { installSocketIo } from '../adapters/install.ts'
-import { KEYS } from '../layers/topics/support.ts'
-import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
-import { LIMIT, temporaryFolder, upgradesSince, type Version } from './releases.ts'
-
-const project = temporaryFolder()
-const manifest = join(project, 'package.json')
-
-beforeAll(async () => {
-  writeFileSync(manifest, '{ "private": true }')
-  await installSocketIo(project)
-}, LIMIT.timeout)
+import { expect } from 'vitest'
+import type { MemberProcess } from './fleet.ts'
 
 /** Runs in a member: starts a server with the adapter of its own version, and connects a client to it. */
-async function serve({ cluster, state }, packages, name) {
+export async function serve({ cluster, state }, packages, name) {
   const { createRequire } = process.getBuiltinModule('node:module')
   const { once } = process.getBuiltinModule('node:events')
   const installed = createRequire(packages)
@@ -64,7 +51,8 @@ async function useEverything({ state: { io } }, names, round) {
   }
 }
 
-async function exchange(members: readonly MemberProcess[]) {
+/** Every server emits, moves sockets and sends requests to all. Resolves when everything has arrived intact. */
+export async function exchangeEvents(members: readonly MemberProcess[]) {
   const names = members.map(({ name }) => name)
   await Promise.all(
     members.map(async (member) => {
@@ -78,29 +66,3 @@ async function exchange(members: readonly MemberProcess[]) {
     }),
   )
 }
-
-describe.each(upgradesSince('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
-  it.each(KEYS)('Socket.IO works %s', LIMIT, async (_title, options) => {
-    const fleet = new Fleet(options)
-    async function start(name: string, version: Version, port = 0) {
-      const thread = hasThread(release, name)
-      await fleet.start(name, version, { port, thread }, (member) => member.run(serve, manifest, name))
-      await expect
-        .poll(() => fleet.runAll(({ state }) => state.io.of('/').adapter.serverCount()), LIMIT)
-        .toEqual(fleet.members.map(() => fleet.members.length))
-    }
-    async function check() {
-      // The restarted server has subscribed to a busy topic, which is a documented cause of gaps. The others may have none.
-      const gaps = await fleet.runAll(({ state }) => state.gaps.splice(0))
-      expect(gaps.slice(0, -1)).toEqual([[], []])
-      expect(await fleet.runAll(({ state }) => state.errors)).toEqual([[], [], []])
-    }
-    for (const name of ['a', 'b', 'c']) await start(name, release)
-    await fleet.upgradeAndRollBack(release, {
-      start,
-      drain: (member) => member.run(({ state }) => state.io.close()),
-      exchange,
-      check,
-    })
-  })
-})
