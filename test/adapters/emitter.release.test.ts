@@ -1,18 +1,18 @@
-/** The emitter with real Socket.IO servers of this build and of 0.15, and with the types that users wrote for 0.15. */
+/** The emitter with real Socket.IO servers of this build and of the last release. */
 import { expect, it } from 'vitest'
 import { errorsIn } from '../compatibility/compiler.ts'
 import { Fleet } from '../compatibility/fleet.ts'
-import { LIMIT, rootOf } from '../compatibility/releases.ts'
+import { LAST_RELEASE, LIMIT, rootOf } from '../compatibility/releases.ts'
 import { ordinaryOptions } from '../ordinary.ts'
 import { serve, socketIoPackages } from './mixed-servers.ts'
 
 const packages = socketIoPackages()
 
 it('An emitter moves and disconnects clients, and emits to servers', LIMIT, async () => {
-  rootOf('0.15')
+  rootOf(LAST_RELEASE)
   const fleet = new Fleet(ordinaryOptions('any'))
   const servers = [
-    await fleet.start('old', '0.15', {}, (member) => member.run(serve, packages)),
+    await fleet.start('old', LAST_RELEASE, {}, (member) => member.run(serve, packages)),
     await fleet.start('new', 'current', {}, (member) => member.run(serve, packages)),
   ]
   const job = await fleet.start('job', 'current')
@@ -58,25 +58,6 @@ it('An emitter moves and disconnects clients, and emits to servers', LIMIT, asyn
     [false, false],
   ])
   expect(await onServers(({ state }) => [...state.gaps, ...state.errors])).toEqual([[], []])
-})
-
-it('Stubs of the emitter of 0.15 still compile', LIMIT, async () => {
-  const program = `
-    import { Cluster } from 'rollcall'
-    import { createEmitter, type SocketIoEmitter } from 'rollcall/socket.io'
-    import { vi } from 'vitest'
-    const stub: SocketIoEmitter = { of: () => stub, to: () => stub, in: () => stub, except: () => stub, emit: async () => {} }
-    const returned: ReturnType<typeof createEmitter> = stub
-    const instantiated: ReturnType<typeof createEmitter<{ role: string }, unknown>> = stub
-    const create: typeof createEmitter = () => stub
-    const wrapper: typeof createEmitter = (cluster, options) => createEmitter(cluster, { ...options, topic: 'chat' })
-    const double: typeof createEmitter = vi.fn(() => stub)
-    vi.mocked(createEmitter).mockReturnValue(stub)
-    const given: Parameters<typeof createEmitter> = [new Cluster(), { topic: 'chat' }]
-    const real: SocketIoEmitter = createEmitter<unknown, unknown>(new Cluster()).to('room')
-    export const exported = createEmitter(new Cluster({ metadata: { role: 'job' } }))`
-  expect(await errorsIn(program, '0.15')).toBe('')
-  expect(await errorsIn(program)).toBe('')
 })
 
 it('Every selection has the further methods', LIMIT, async () => {

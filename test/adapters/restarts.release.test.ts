@@ -1,15 +1,15 @@
-/** Three real Socket.IO servers, one of them of 0.15, are restarted in turn while all emit. */
+/** Three real Socket.IO servers, one of them of the last release, are restarted in turn while all emit. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { Fleet } from '../compatibility/fleet.ts'
-import { LIMIT, rootOf } from '../compatibility/releases.ts'
+import { LAST_RELEASE, LIMIT, rootOf } from '../compatibility/releases.ts'
 import { ordinaryOptions, podName } from '../ordinary.ts'
 import { serve, socketIoPackages } from './mixed-servers.ts'
 
 const ROUNDS = 3
 const SERVERS = [
   { name: podName(0), version: 'current', thread: false },
-  { name: podName(1), version: '0.15', thread: false },
+  { name: podName(1), version: LAST_RELEASE, thread: false },
   { name: podName(2), version: 'current', thread: true },
 ] as const
 
@@ -29,8 +29,7 @@ function emitFrom({ cluster, state, machineMs }, run, moment) {
   const start = cluster.start.bind(cluster)
   cluster.start = () => {
     const started = start()
-    if (moment === 'during start') begin()
-    else void started.then(begin)
+    begin()
     return started
   }
 }
@@ -48,7 +47,7 @@ function unaccounted({ name, heard, gaps, connectedAtMs }, senders) {
 }
 
 it('Each client hears every event, or its server is told of a gap', { timeout: 3 * LIMIT.timeout }, async () => {
-  rootOf('0.15')
+  rootOf(LAST_RELEASE)
   const fleet = new Fleet()
   /** Every process so far. */
   const senders = []
@@ -58,7 +57,7 @@ it('Each client hears every event, or its server is told of a gap', { timeout: 3
     const early = round % 2 === 0 ? 'during start' : 'now'
     const member = await fleet.start(name, version, { ...ordinaryOptions(name), thread, port }, async (child) => {
       await child.run(serve, packages)
-      await child.run(emitFrom, run, version === 'current' ? early : 'after start')
+      await child.run(emitFrom, run, early)
     })
     senders.push({ name, run, member, emitted: [] })
   }

@@ -102,7 +102,8 @@ it('can run any test file through test:only, as its steps do', () => {
 it('checks types, lint, format and the last release by default', () => {
   const { calls } = wholeRun()
   expect(calls).toContain('npm ci\nnpm run typecheck\nnpm run lint\nnpm run format -- --check\n')
-  for (const name of ['stored', 'contract', 'api']) expect(calls).toContain(`test/compatibility/${name}.release.test.ts`)
+  for (const name of ['stored', 'contract', 'api'])
+    expect(calls).toContain(`test/compatibility/${name}.release.test.ts`)
   expect(read('.ci/steps')).toContain(`\nlast_release=${LAST_RELEASE}\n`)
 })
 

@@ -42,20 +42,20 @@ describe(`Processes of ${LAST_RELEASE} and this build`, LIMIT, () => {
     }
   })
 
-it('keep a lease token rising in a store that they share', async () => {
-  const fleet = new Fleet()
-  const file = join(folder, 'token.json')
-  // Far ahead of the wall clock, from which a voter would continue if it ignored the store.
-  const tokens = [2 ** 50]
-  writeFileSync(file, JSON.stringify(tokens[0]))
-  for (const version of [LAST_RELEASE, 'current', LAST_RELEASE] as const) {
-    const member = await fleet.start('a', version)
-    await member.run(vote, ['a'], file)
-    tokens.push(await member.run(acquire))
-    await fleet.stop(member, 'kill')
-  }
-  expectRising(tokens)
-})
+  it('keep a lease token rising in a store that they share', async () => {
+    const fleet = new Fleet()
+    const file = join(folder, 'token.json')
+    // Far ahead of the wall clock, from which a voter would continue if it ignored the store.
+    const tokens = [2 ** 50]
+    writeFileSync(file, JSON.stringify(tokens[0]))
+    for (const version of [LAST_RELEASE, 'current', LAST_RELEASE] as const) {
+      const member = await fleet.start('a', version)
+      await member.run(vote, ['a'], file)
+      tokens.push(await member.run(acquire))
+      await fleet.stop(member, 'kill')
+    }
+    expectRising(tokens)
+  })
 
   it('rotate to a key made by that release, whose key file the commands of both read', async () => {
     const fleet = new Fleet({ keys: [KEY] })

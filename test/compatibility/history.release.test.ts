@@ -18,26 +18,25 @@ it(`history() explains the removal of peers of ${LAST_RELEASE}`, LIMIT, async ()
   expect([causeOf('leaving'), causeOf('closing')]).toEqual(['left', 'port-closed'])
 })
 
-it.each([['current', LAST_RELEASE], [LAST_RELEASE, 'current']] as const)(
-  'why of %s reads the history of members of %s',
-  LIMIT,
-  async (command, members) => {
-    rootOf(command) // builds it before any member runs
-    const Member = members === 'current' ? Cluster : load(members).Cluster
-    await using witness = new Member({ host: '127.0.0.1', port: 0, name: 'witness' })
-    await witness.start()
-    const seeds = [witness.self.address]
-    await using leaving = new Member({ host: '127.0.0.1', port: 0, name: 'leaving', seeds })
-    await leaving.start()
-    await witness.waitFor('leaving')
-    await leaving.leave()
-    await witness.waitFor(({ length }) => length === 1)
-    const why = async (name: string) => JSON.parse(await cli(command, 'rollcall', 'why', name, ...seeds, '--json'))
-    expect([await why('leaving'), await why('witness')]).toMatchObject([
-      { cause: 'left' },
-      { cause: null, incidents: [] },
-    ])
-    const { entries } = JSON.parse(await cli('current', 'rollcall', 'history', ...seeds, '--json'))
-    expect(entries).toMatchObject([{ kind: 'removal', names: ['leaving'] }])
-  },
-)
+it.each([
+  ['current', LAST_RELEASE],
+  [LAST_RELEASE, 'current'],
+] as const)('why of %s reads the history of members of %s', LIMIT, async (command, members) => {
+  rootOf(command) // builds it before any member runs
+  const Member = members === 'current' ? Cluster : load(members).Cluster
+  await using witness = new Member({ host: '127.0.0.1', port: 0, name: 'witness' })
+  await witness.start()
+  const seeds = [witness.self.address]
+  await using leaving = new Member({ host: '127.0.0.1', port: 0, name: 'leaving', seeds })
+  await leaving.start()
+  await witness.waitFor('leaving')
+  await leaving.leave()
+  await witness.waitFor(({ length }) => length === 1)
+  const why = async (name: string) => JSON.parse(await cli(command, 'rollcall', 'why', name, ...seeds, '--json'))
+  expect([await why('leaving'), await why('witness')]).toMatchObject([
+    { cause: 'left' },
+    { cause: null, incidents: [] },
+  ])
+  const { entries } = JSON.parse(await cli('current', 'rollcall', 'history', ...seeds, '--json'))
+  expect(entries).toMatchObject([{ kind: 'removal', names: ['leaving'] }])
+})

@@ -38,7 +38,11 @@ it(`The commands of both builds show a broken link to a member of ${LAST_RELEASE
   const quiet = { cause: null, incidents: [] }
   const brokenLinks = [{ from: 'near', to: 'far' }]
   for (const version of ['current', LAST_RELEASE]) {
-    expect(await json(version, 'why', 'far')).toMatchObject({ ...quiet, brokenLinks, partialPartition: { unreachableFrom: ['near'] } })
+    expect(await json(version, 'why', 'far')).toMatchObject({
+      ...quiet,
+      brokenLinks,
+      partialPartition: { unreachableFrom: ['near'] },
+    })
     expect(await json(version, 'why', 'near')).toMatchObject({ partialPartition: { cannotReach: ['far'] } })
     expect(await json(version, 'history')).toMatchObject({ entries: [], brokenLinks })
     expect(await json(version, 'members')).toMatchObject({ brokenLinks, removals: [], failed: [] })
@@ -69,38 +73,34 @@ it(`watch reports its own broken link and the repair, beside a member of ${LAST_
   await printed(/update +near +\S+ +no longer indirect\n/)
 })
 
-it(
-  `probe() marks a member of ${LAST_RELEASE} behind a stateful rule, and no healthy one`,
-  LIMIT,
-  async () => {
-    const fleet = new Fleet({ profile: 'local' })
-    const [nearName, bridgeName, farName] = podNames(3)
-    const bridge = await fleet.start(bridgeName, LAST_RELEASE, ordinaryOptions(bridgeName))
-    const far = await fleet.start(farName, LAST_RELEASE, ordinaryOptions(farName))
-    const near = await fleet.start(nearName, 'current', ordinaryOptions(nearName))
-    await far.run(filterSockets)
-    // Only the flows between the main ports are established.
-    await far.run(({ state }, ports) => void (state.drops = (port) => !ports.includes(port)), [near.port, bridge.port])
+it(`probe() marks a member of ${LAST_RELEASE} behind a stateful rule, and no healthy one`, LIMIT, async () => {
+  const fleet = new Fleet({ profile: 'local' })
+  const [nearName, bridgeName, farName] = podNames(3)
+  const bridge = await fleet.start(bridgeName, LAST_RELEASE, ordinaryOptions(bridgeName))
+  const far = await fleet.start(farName, LAST_RELEASE, ordinaryOptions(farName))
+  const near = await fleet.start(nearName, 'current', ordinaryOptions(nearName))
+  await far.run(filterSockets)
+  // Only the flows between the main ports are established.
+  await far.run(({ state }, ports) => void (state.drops = (port) => !ports.includes(port)), [near.port, bridge.port])
 
-    const answers = await near.run(
-      async ({ cluster, state }, names) => {
-        state.updates = []
-        cluster.on('update', ({ name, indirect }) => state.updates.push([name, indirect === true]))
-        const results = await Promise.all(names.map((name) => cluster.probe(name)))
-        await cluster.waitFor((members) => members.some(({ indirect }) => indirect))
-        return results
-      },
-      [bridgeName, farName],
-    )
-    expect(answers).toEqual([true, true])
-    // Ten intervals, in which the bridge would be marked too, or an ack to the main port would clear the mark.
-    await sleep(5000)
-    expect(await near.run(({ state }) => state.updates)).toEqual([[farName, true]])
+  const answers = await near.run(
+    async ({ cluster, state }, names) => {
+      state.updates = []
+      cluster.on('update', ({ name, indirect }) => state.updates.push([name, indirect === true]))
+      const results = await Promise.all(names.map((name) => cluster.probe(name)))
+      await cluster.waitFor((members) => members.some(({ indirect }) => indirect))
+      return results
+    },
+    [bridgeName, farName],
+  )
+  expect(answers).toEqual([true, true])
+  // Ten intervals, in which the bridge would be marked too, or an ack to the main port would clear the mark.
+  await sleep(5000)
+  expect(await near.run(({ state }) => state.updates)).toEqual([[farName, true]])
 
-    await far.run(({ state }) => delete state.drops)
-    await near.run(async ({ cluster }) => {
-      await cluster.waitFor((members) => !members.some(({ indirect }) => indirect))
-    })
-    await fleet.expectNoFailures()
-  },
-)
+  await far.run(({ state }) => delete state.drops)
+  await near.run(async ({ cluster }) => {
+    await cluster.waitFor((members) => !members.some(({ indirect }) => indirect))
+  })
+  await fleet.expectNoFailures()
+})

@@ -12,7 +12,9 @@ const NEWEST_FIRST = ARCHIVED.toReversed()
 
 /** Each folder of the release's archive, with each word whose smallest scenario is replayed. */
 function replaysOf(release: string) {
-  return foldersOf(readArchive(release)).flatMap((kind) => SCENARIO_KINDS[kind]?.replays?.map((word) => [kind, word]) ?? [])
+  return foldersOf(readArchive(release)).flatMap(
+    (kind) => SCENARIO_KINDS[kind]?.replays?.map((word) => [kind, word]) ?? [],
+  )
 }
 
 /** Small clusters first, since they cost least to play. */

@@ -5,7 +5,7 @@ import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
-import { LIMIT, rootOf, temporaryFolder } from '../compatibility/releases.ts'
+import { LAST_RELEASE, LIMIT, rootOf, temporaryFolder } from '../compatibility/releases.ts'
 import { output } from '../package/packed.ts'
 import { ROOT } from '../repository.ts'
 
@@ -17,8 +17,8 @@ const member = (root: string) => `await member(${JSON.stringify(root)}).start()`
 const PARTS = {
   rollcall: member(ROOT),
   copy: member(copy),
-  get '0.2'() {
-    return member(rootOf('0.2'))
+  get lastRelease() {
+    return member(rootOf(LAST_RELEASE))
   },
   exit3: `require('exit3')(() => log('exit3'))`,
   exit4: `require('exit4').onExit(() => log('exit4'))`,
@@ -86,7 +86,7 @@ async function launch(parts: Part[], flags: string[] = []) {
   let text = ''
   child.stdout.on('data', (data: Buffer) => (text += data.toString()))
   const count = (word: string) => text.split(word).length - 1
-  const members = parts.filter((part) => ['rollcall', 'copy', '0.2'].includes(part))
+  const members = parts.filter((part) => ['rollcall', 'copy', 'lastRelease'].includes(part))
   await expect.poll(() => [count('ready'), seed.peers().length], PATIENCE).toEqual([1, members.length])
   const terminate = () => {
     child.kill('SIGTERM')
@@ -103,8 +103,8 @@ it.for<Part[]>([
   ['exit4', 'exit3', 'rollcall'],
   ['rollcall', 'copy'],
   ['rollcall', 'copy', 'exit4'],
-  ['rollcall', '0.2'],
-  ['0.2', 'rollcall'],
+  ['rollcall', 'lastRelease'],
+  ['lastRelease', 'rollcall'],
   ['rollcall', 'prepended'],
   ['whenExit', 'rollcall'],
   ['whenExit', 'exit4', 'rollcall'],
@@ -121,7 +121,7 @@ it.for<Part[]>([
   ['on', 'rollcall'],
   ['on', 'exit3', 'rollcall', 'copy'],
   ['once', 'exit4', 'rollcall'],
-  ['exit4', 'once', 'rollcall', '0.2'],
+  ['exit4', 'once', 'rollcall', 'lastRelease'],
   ['repeated', 'rollcall'],
   ['whenExit', 'once', 'rollcall', 'copy'],
   ['rollcall', 'whenExit', 'impatient'],

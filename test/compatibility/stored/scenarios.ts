@@ -97,17 +97,13 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
     replays: ['"both"', '"stateful"', '"reject"', '"protocol"'],
   },
   repeats: {
-    write: () =>
-      seeds(40, 4).map((seed) =>
-        swarmText({ ...harsh(), isProperty: true }, { seed, theme: 'repeats' }),
-      ),
+    write: () => seeds(40, 4).map((seed) => swarmText({ ...harsh(), isProperty: true }, { seed, theme: 'repeats' })),
     replays: ['"restart"'],
   },
   'slow-service': { write: propertyWith('slow-service'), replays: ['"byMs"', '"share"'] },
   'reused-address': { write: harshTheme('reused-address'), replays: ['"restart"'] },
   'unplanned-stops': {
-    write: () =>
-      seeds(200).map((seed) => swarmText({ ...harsh(), isProperty: true }, { seed }, { service() {} })),
+    write: () => seeds(200).map((seed) => swarmText({ ...harsh(), isProperty: true }, { seed }, { service() {} })),
     replays: ['"unplannedStops"'],
   },
   failover: { write: withBackend('failover', 'silent-failover'), replays: ['"failover"', '"silent"'] },

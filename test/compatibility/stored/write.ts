@@ -13,7 +13,16 @@ import { join } from 'node:path'
 import { output, run } from '../../package/packed.ts'
 import { cli, LAST_RELEASE, load, programOf, rootOf } from '../builds.ts'
 import { type Files, writeArchive } from './archive.ts'
-import { FAILING_SWARM, FIREWALL_SWARM, keyFilesWith, ROLLOUT_SWARM, SERVICE_SWARM, SLOW_SWARM, SWARM, writeInputs } from './inputs.ts'
+import {
+  FAILING_SWARM,
+  FIREWALL_SWARM,
+  keyFilesWith,
+  ROLLOUT_SWARM,
+  SERVICE_SWARM,
+  SLOW_SWARM,
+  SWARM,
+  writeInputs,
+} from './inputs.ts'
 import { SCENARIO_KINDS } from './scenarios.ts'
 
 /** The files with the output of `rollcall-sim ... --json`, in the order in which they are made. */
@@ -63,7 +72,12 @@ async function failure(folder: string): Promise<Files> {
   const names = readdirSync(join(folder, 'failures')).filter((name) => name.endsWith('.json'))
   const shrunk = names.map((name) => [`failures/${name}`, readFileSync(join(folder, 'failures', name), 'utf8')])
   // Paths and stacks must not name this machine's folders.
-  return { 'failing.json': out.replaceAll(folder, '/project').replaceAll(rootOf(LAST_RELEASE), '/project/node_modules/rollcall'), ...Object.fromEntries(shrunk) }
+  return {
+    'failing.json': out
+      .replaceAll(folder, '/project')
+      .replaceAll(rootOf(LAST_RELEASE), '/project/node_modules/rollcall'),
+    ...Object.fromEntries(shrunk),
+  }
 }
 
 /** A new key, and the fingerprints that the release finds in each form of key file. */

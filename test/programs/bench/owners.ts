@@ -1,6 +1,6 @@
-/** `node dist/test/programs/bench/owners.js`: the CPU time of `ownersOf` in this build and in release 0.3, taking turns. */
+/** `node dist/test/programs/bench/owners.js`: the CPU time of `ownersOf` in this build and in the last release, taking turns. */
 import { deepStrictEqual } from 'node:assert'
-import { load } from '../../compatibility/builds.ts'
+import { LAST_RELEASE, load } from '../../compatibility/builds.ts'
 import { podName } from '../../ordinary.ts'
 import { median } from './figures.ts'
 import { printHeader, printRow } from './topics/table.ts'
@@ -8,7 +8,7 @@ import { printHeader, printRow } from './topics/table.ts'
 const ROUNDS = 9
 /** Members times keys in one round. */
 const WORK = 200_000
-const BUILDS = [load('0.3').ownersOf, load('current').ownersOf]
+const BUILDS = [load(LAST_RELEASE).ownersOf, load('current').ownersOf]
 
 const weight = ({ cores }) => cores
 const zone = ({ rack }) => rack
@@ -41,7 +41,7 @@ function costs(size, options) {
   return BUILDS.map((_, build) => median(rounds.map((round) => round[build])))
 }
 
-printHeader('Members', '0.3, µs', 'This build, µs', 'Times as fast')
+printHeader('Members', `${LAST_RELEASE}, µs`, 'This build, µs', 'Times as fast')
 for (const [title, options] of Object.entries(CASES)) {
   for (const size of [50, 500]) {
     const [previous, current] = costs(size, options)

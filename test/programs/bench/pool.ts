@@ -8,7 +8,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import type { Pool } from '../../../src/index.ts'
-import { folderOf, loadFrom, RELEASES } from '../../compatibility/builds.ts'
+import { folderOf, LAST_RELEASE, loadFrom } from '../../compatibility/builds.ts'
 import { type OrdinaryMetadata, ordinaryMetadata, podNames } from '../../ordinary.ts'
 import { median } from './figures.ts'
 import { judge } from './program.ts'
@@ -104,7 +104,7 @@ async function measure(roots: readonly string[], size: number, kind: Kind): Prom
 
 const { values } = parseArgs({
   options: {
-    base: { type: 'string', default: RELEASES[RELEASES.length - 1] },
+    base: { type: 'string', default: LAST_RELEASE },
     build: { type: 'string', default: 'current' },
   },
 })

@@ -1,14 +1,14 @@
 /**
  * Firewall rules cause a partial partition among real processes: `node dist/test/programs/hosts/partial.js [--case NAME]`.
  * The example gateway must avoid the service that it cannot reach, and use it again after the repair. Members must warn once, and
- * set and clear `indirect`, also with the thread and beside members of 0.9.
- * It needs the git history, to build 0.9. Times are printed and not judged, so that a busy machine fails nothing.
+ * set and clear `indirect`, also with the thread and beside members of the last release.
+ * It needs the git history, to build that release. Times are printed and not judged, so that a busy machine fails nothing.
  */
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { rootOf, type Version } from '../../compatibility/builds.ts'
+import { LAST_RELEASE, rootOf, type Version } from '../../compatibility/builds.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName } from '../../ordinary.ts'
 import { breakLinks, type Fault, runFaults, type Sides } from './firewall.ts'
 import type { Namespaces } from './namespaces.ts'
@@ -17,10 +17,10 @@ import { eventually, request } from './waiting.ts'
 
 const EXAMPLES = { 'api-1': 'service', 'api-2': 'service', gateway: 'gateway' }
 const MEMBERS: Record<string, { version: Version; thread: boolean }> = {
-  bridge: { version: '0.9', thread: false },
+  bridge: { version: LAST_RELEASE, thread: false },
   plain: { version: 'current', thread: false },
   thread: { version: 'current', thread: true },
-  old: { version: '0.9', thread: false },
+  old: { version: LAST_RELEASE, thread: false },
   far: { version: 'current', thread: false },
 }
 const SIDES: Sides = [
@@ -100,7 +100,7 @@ async function checkGateway(spaces: Namespaces, fault: Fault): Promise<void> {
 }
 
 async function checkMarks(spaces: Namespaces, fault: Fault): Promise<void> {
-  console.log(`${fault.title}: marks with the thread, and with a peer and a bridge of 0.9`)
+  console.log(`${fault.title}: marks with the thread, and with a peer and a bridge of ${LAST_RELEASE}`)
   const children = new Map<string, ChildProcess>()
   const reportOf = (space: string) => request<Report>(children.get(space) as ChildProcess, 'report')
   const all = (chosen: readonly string[], holds: (report: Report, space: string) => boolean) => async () =>

@@ -1,7 +1,8 @@
+/** Releases 0.6 and 0.7 each have known regressions, which the comparison must find. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { RELEASES } from '../../compatibility/builds.ts'
+import { LAST_RELEASE } from '../../compatibility/builds.ts'
 import { temporaryFolder } from '../../compatibility/releases.ts'
 import { run } from '../../package/packed.ts'
 import { ROOT } from '../../repository.ts'
@@ -28,20 +29,20 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
       ...more,
     )
 
-  it('finds that publish() waits for a slow handler in 0.5, and replays the worst seed', async () => {
-    const flags = `--base 0.4 --build 0.5 ${only({ messages: 250, awaited: true, handlerMs: 20 })}`
+  it('prints the worst seed of a loss, and replays it', async () => {
+    const flags = `--base 0.6 --build 0.7 ${only({ openRequests: 'rising' })}`
     const { code, out } = await compare(`${flags} --scenarios 4`)
-    const [, seed, before, after] = /^time to publish\n.*\n +seed (\d+): (\d+) ms -> (\d+) ms/m.exec(out) ?? []
+    const [, seed, before, after] = /^lost replies at a leave\n.*\n +seed (\d+): (\d+) -> (\d+)/m.exec(out) ?? []
     expect(code, out).toBe(1)
     const one = await compare(`${flags} --replay ${seed}`)
-    expect(one.out).toContain('handlerMs=20')
-    expect(one.out).toMatch(new RegExp(`^time to publish +${before} ms +${after} ms +worse$`, 'm'))
+    expect(one.out).toContain('openRequests=rising')
+    expect(one.out).toMatch(new RegExp(`^lost replies at a leave +${before} +${after} +worse$`, 'm'))
   })
 
   it('shrinks a scenario to the conditions that its loss needs', async () => {
-    const flags = only({ keys: true, sender: 'newcomer', clockStepMs: -8000, load: 'steady' })
-    const { out } = await compare(`--base 0.4 --build 0.5 --replay 1 ${flags} --shrink`, 'stale broadcasts')
-    expect(out).toMatch(/^Conditions: sender=newcomer clockStepMs=-8000$/m)
+    const flags = only({ keys: true, sender: 'newcomer', openRequests: 'rising', load: 'steady' })
+    const { out } = await compare(`--base 0.6 --build 0.7 --replay 1 ${flags} --shrink`, 'lost replies at a leave')
+    expect(out).toMatch(/^Conditions: openRequests=rising$/m)
   })
 
   it('finds what 0.6 made worse', { timeout: 900_000 }, async () => {
@@ -101,11 +102,11 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
 
   it('keeps no trade against an earlier release than the last', () => {
     const trades = readTrades(join(import.meta.dirname, 'trades.json'))
-    expect(trades.filter(({ base }) => base !== RELEASES.at(-1))).toEqual([])
+    expect(trades.filter(({ base }) => base !== LAST_RELEASE)).toEqual([])
   })
 
-  it.each([0, 1000])('finds nothing between 0.7 and itself, with seeds %d apart', async (reseed) => {
-    expect(await compare(`--base 0.7 --build 0.7 --scenarios 24 --reseed ${reseed}`)).toMatchObject({
+  it.each([0, 1000])('finds nothing between the last release and itself, with seeds %d apart', async (reseed) => {
+    expect(await compare(`--build ${LAST_RELEASE} --scenarios 24 --reseed ${reseed}`)).toMatchObject({
       code: 0,
       out: expect.stringContaining('nothing got worse'),
     })
@@ -116,7 +117,7 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
     expect(out).toMatch(/^In [1-9]\d* scenarios from seed 5000, nothing got worse/)
   })
 
-  it.each(['pod', 'default'])('reaches members with %s names, in 0.6 and 0.7', async (names) => {
+  it.each(['pod', 'default'])('reaches members with %s names', async (names) => {
     const conditions = only({
       members: 6,
       names,
@@ -126,7 +127,7 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
       call: 'mixed',
       receivers: 'all',
     })
-    const { out } = await compare(`--base 0.6 --build 0.7 --replay 1 ${conditions}`)
+    const { out } = await compare(`--replay 1 ${conditions}`)
     expect(out).toMatch(/^lost messages +0 +0$/m)
     expect(out).toMatch(/^time to answer a request +\d+ ms +\d+ ms/m)
     expect(out).not.toMatch(/^(?:failed check|rejected|leases left vacant)/m)
@@ -141,7 +142,7 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
       second: 'mass-leave',
       secondAfterMs: 3000,
     })
-    const { out } = await compare(`--build 0.7 --replay 1 ${conditions}`)
+    const { out } = await compare(`--replay 1 ${conditions}`)
     const base = (measure) => Number(new RegExp(`^${measure} +(\\d+)`, 'm').exec(out)?.[1])
     expect(base('packets of a mass leave'), out).toBeGreaterThan(15 * 6)
     expect(base('time to start'), out).toBeGreaterThan((20 * 512) / 125)
@@ -149,7 +150,7 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
 
   it('counts what a long outage costs', async () => {
     const conditions = only({ members: 3, call: 'ask', fault: 'outage', faultMs: 75_000 })
-    const { out } = await compare(`--base 0.4 --build 0.4 --replay 1 ${conditions}`)
+    const { out } = await compare(`--replay 1 ${conditions}`)
     expect(out).toMatch(/^rejected requests +8 +8$/m)
     expect(out).toMatch(/^lost messages +8 +8$/m)
     expect(out).toMatch(/^false removals +4 +4$/m)
@@ -158,7 +159,6 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
 
   it.each([
     ['--base 0.0', '--base must be a built folder'],
-    ['--base 0.2', 'The base cannot play --replay'],
     ['--set fault=flood', '--set fault must be one of none'],
     ['--seconds 0', '--seconds must be a whole number'],
   ])('refuses %s', async (flags, errors) => {

@@ -11,7 +11,7 @@
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { folderOf, RELEASES } from '../../compatibility/builds.ts'
+import { folderOf, LAST_RELEASE } from '../../compatibility/builds.ts'
 import { storeFolder } from '../../compatibility/store.ts'
 import { ROOT } from '../../repository.ts'
 import { CHOICES, CONDITIONS } from './conditions.ts'
@@ -54,7 +54,7 @@ async function main(): Promise<number> {
   }
   const [seed, seconds] = [whole('replay', 0), whole('seconds', 1)]
   const scenarios = whole('scenarios', 1) ?? (seconds === undefined ? DEFAULT_SCENARIOS : Infinity)
-  const base = values.base ?? RELEASES.at(-1) ?? ''
+  const base = values.base ?? LAST_RELEASE
   const build = folderOf('build', values.build)
   // The checked-in trades are those of this checkout.
   const file = values.trades ?? (build === resolve(ROOT) ? TRADES : undefined)

@@ -7,18 +7,18 @@
  * --runs N         Prints the medians of N runs. Default: 1.
  * --parallel N     How many namespaces share the faults of a run. Each needs about a core. Default: 1.
  * --gateway-only   Leaves out the other routers. Each namespace then needs about a quarter of a core.
- * --throughput     Instead compares the requests a second of the gateway with those of 0.10's, for a minute.
+ * --throughput     Instead compares the requests a second of the gateway with those of the last release's, for a minute.
  *
  * partial/main.ts has the faults that leave a backend partly working, or that all backends share.
  */
 import assert from 'node:assert/strict'
 import { parseArgs } from 'node:util'
-import { rootOf } from '../../compatibility/builds.ts'
+import { LAST_RELEASE, rootOf } from '../../compatibility/builds.ts'
 import { median } from '../bench/figures.ts'
 import { judge, positiveInteger, printTable } from '../bench/program.ts'
 import { type Cost, type Costs, FAULTS, REQUESTS } from './faults.ts'
 import { assertCanRun, runIsolated } from './isolated.ts'
-import { BASE, GATEWAY, OLD_GATEWAY } from './routers.ts'
+import { GATEWAY, OLD_GATEWAY } from './routers.ts'
 
 const MOST_FAILED = 8
 const MOST_RECOVERY_SECONDS = 15
@@ -101,5 +101,5 @@ const [runs, parallel] = [positiveInteger('runs', values.runs), positiveInteger(
 assertCanRun(values.throughput || values['gateway-only'] ? [] : ['haproxy'])
 
 // Builds the release now, before anything is timed.
-if (!values['gateway-only'] || values.throughput) rootOf(BASE)
+if (!values['gateway-only'] || values.throughput) rootOf(LAST_RELEASE)
 await (values.throughput ? compareThroughput() : compareFaults(faults, runs, parallel, values['gateway-only']))

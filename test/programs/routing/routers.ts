@@ -2,19 +2,17 @@
 import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type Release, rootOf, type Version } from '../../compatibility/builds.ts'
+import { LAST_RELEASE, rootOf, type Version } from '../../compatibility/builds.ts'
 import { launch, launchNode } from '../../processes/launch.ts'
 import { BACKENDS, GOSSIP_PORTS, HTTP_PORT, seedsAt } from './layout.ts'
 import { startHaproxy } from './proxies.ts'
 
-/** The last release whose gateway has no pool. */
-export const BASE: Release = '0.10'
-export const OLD_GATEWAY = `${BASE}'s gateway`
+export const OLD_GATEWAY = `${LAST_RELEASE}'s gateway`
 export const GATEWAY = 'gateway'
 
 /** Each starts a process that listens on that host. */
 export const ROUTERS: Readonly<Record<string, (host: string) => ChildProcess>> = {
-  [OLD_GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.oldGateway, BASE),
+  [OLD_GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.oldGateway, LAST_RELEASE),
   'HAProxy, default checks': (host) => startHaproxy(host, BACKENDS, 'default'),
   'HAProxy, tuned': (host) => startHaproxy(host, BACKENDS, 'tuned'),
   [GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.gateway, 'current'),

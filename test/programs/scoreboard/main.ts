@@ -14,7 +14,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { folderOf, loadFrom, RELEASES } from '../../compatibility/builds.ts'
+import { folderOf, LAST_RELEASE, loadFrom } from '../../compatibility/builds.ts'
 import { ResultCache } from '../../compatibility/result-cache.ts'
 import { storeFolder } from '../../compatibility/store.ts'
 import { judge, positiveInteger } from '../bench/program.ts'
@@ -45,7 +45,7 @@ function playerOf(root: string, seeds: readonly number[], folder: string): (row:
 
 const { values } = parseArgs({
   options: {
-    base: { type: 'string', default: RELEASES[RELEASES.length - 1] },
+    base: { type: 'string', default: LAST_RELEASE },
     build: { type: 'string', default: 'current' },
     seeds: { type: 'string', default: '1,2,3' },
     rows: { type: 'string', default: '' },

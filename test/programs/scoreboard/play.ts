@@ -4,7 +4,7 @@ import { fork } from '../../../sim/kernel/random.ts'
 import type { Pool } from '../../../src/index.ts'
 import { below, fraction, type Random } from '../../../src/protocol/tools/random.ts'
 import { type OrdinaryMetadata, ordinaryMetadata, ordinaryOptions, podName, podNames } from '../../ordinary.ts'
-import { arrivalTimes, createPool, KEEP_FAILED_MS } from '../bench/pool-load.ts'
+import { arrivalTimes, KEEP_FAILED_MS } from '../bench/pool-load.ts'
 import type { Change, Reply, Situation } from './situation.ts'
 
 const SETTLE_MS = 1500
@@ -81,7 +81,7 @@ class Run {
 
   #poolOf(caller: string): Pool<Client, OrdinaryMetadata> {
     const { timeoutMs, weights, keepsFailed } = this.#situation
-    return createPool<OrdinaryMetadata, Client>(this.#sim.cluster(caller), {
+    return this.#sim.cluster(caller).pool<Client>({
       endpoint: ({ name, metadata }) => (metadata?.role === 'api' ? name : undefined),
       open: (name) => ({ backend: this.#backends.indexOf(name), second: this.#second }),
       weight: weights && (({ metadata }) => metadata?.weight ?? 0),

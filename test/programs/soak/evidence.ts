@@ -8,7 +8,7 @@ export interface Removal {
   readonly instance: string
   /** By the wall clock, which all processes share. */
   readonly atMs: number
-  /** From the observer's `history()`, which releases before 0.5 lack. */
+  /** From the observer's `history()`. */
   readonly incident: Incident | undefined
 }
 

@@ -28,7 +28,7 @@ function reportAll({ cluster, report, machineMs }: Context): void {
   const observer = cluster.self.name
   cluster.on('join', ({ name }) => report({ type: 'join', about: name, atMs: machineMs() }))
   cluster.on('leave', ({ name, instance }) => {
-    const incident = cluster.history?.().findLast((entry) => entry.name === name)
+    const incident = cluster.history().findLast((entry) => entry.name === name)
     const removal = { observer, name, instance, atMs: Date.now(), incident }
     report({ type: 'leave', about: name, atMs: machineMs(), removal })
   })
@@ -90,7 +90,7 @@ export class Fleet {
     const removals = this.#removals.filter(({ atMs, removal }) => atMs >= fromMs && removal.name !== expected)
     const incidents = new Map<string, readonly Incident[] | undefined>()
     for (const name of new Set(removals.map(({ removal }) => removal.name)))
-      incidents.set(name, await this.#running.get(name)?.run(({ cluster }) => cluster.history?.()))
+      incidents.set(name, await this.#running.get(name)?.run(({ cluster }) => cluster.history()))
     return removals.map(({ atMs, removal }) => {
       const evidence = evidenceText(removal, incidents.get(removal.name))
       return `${removal.observer} removed ${removal.name} at ${Math.round(atMs - fromMs)} ms: ${evidence}`

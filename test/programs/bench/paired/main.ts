@@ -1,10 +1,10 @@
 /**
- * Measures this build beside release 0.2, or beside a bare process, in one run: `node dist/test/programs/bench/paired/main.js MEASURE [SIZE]`.
+ * Measures this build beside the last release, or beside a bare process, in one run: `node dist/test/programs/bench/paired/main.js MEASURE [SIZE]`.
  * Each measurement has a process of its own. Run nothing else meanwhile.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { load, type Version } from '../../../compatibility/builds.ts'
+import { LAST_RELEASE, load, type Version } from '../../../compatibility/builds.ts'
 import { childEnvironment } from '../../../processes/environment.ts'
 import { CHANGES, LOSSES, measureAgreement } from '../agreement.ts'
 import { measureIdle, measureImport } from './member-process.ts'
@@ -54,8 +54,12 @@ const [measure = '', sizeText = '', version] = process.argv.slice(2)
 const size = sizeText === '' ? undefined : Number(sizeText)
 if (size !== undefined && !(Number.isSafeInteger(size) && size > 0))
   throw new Error(`SIZE must be a positive whole number; got ${sizeText}`)
-if (measure in REAL) print(await REAL[measure](size), measure === 'idle' ? 'Bare UDP' : '0.2')
+if (measure in REAL) print(await REAL[measure](size), measure === 'idle' ? 'Bare UDP' : LAST_RELEASE)
 else if (!(measure in SIMULATED))
   throw new Error(`MEASURE must be one of ${Object.keys({ ...SIMULATED, ...REAL }).join(', ')}`)
 else if (version !== undefined) console.log(JSON.stringify(await SIMULATED[measure](version as Version, size)))
-else print(await Promise.all([inProcess(measure, sizeText, 'current'), inProcess(measure, sizeText, '0.2')]), '0.2')
+else
+  print(
+    await Promise.all([inProcess(measure, sizeText, 'current'), inProcess(measure, sizeText, LAST_RELEASE)]),
+    LAST_RELEASE,
+  )

@@ -2,7 +2,7 @@
 import { execFileSync, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { rootOf } from '../../../compatibility/builds.ts'
+import { LAST_RELEASE, rootOf } from '../../../compatibility/builds.ts'
 import { childEnvironment } from '../../../processes/environment.ts'
 import { median } from '../figures.ts'
 
@@ -52,6 +52,6 @@ export async function measureImport(samples = 31) {
         encoding: 'utf8',
       }),
     )
-  const pairs = Array.from({ length: samples }, () => [sample(rootOf('current')), sample(rootOf('0.2'))])
+  const pairs = Array.from({ length: samples }, () => [sample(rootOf('current')), sample(rootOf(LAST_RELEASE))])
   return [medians(pairs.map(([own]) => own)), medians(pairs.map(([, old]) => old))] as const
 }

@@ -10,7 +10,7 @@
 import { cpus } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Release, RELEASES, rootOf } from '../../../compatibility/builds.ts'
+import { LAST_RELEASE, rootOf } from '../../../compatibility/builds.ts'
 import { median } from '../figures.ts'
 import { idleLatency, type Measure, requestLatency, throughput } from './measures.ts'
 import { besideBrokers, builds, PATHS, type System } from './systems.ts'
@@ -44,10 +44,7 @@ async function chooseSystems(): Promise<readonly System[]> {
   const current = { title: 'This build' }
   if (values.thread) return builds(paths, { title: 'Thread', thread: true }, { title: 'Inline' })
   if (values.vs !== undefined) return builds(paths, current, { title: values.vs, root: resolve(values.vs) })
-  if (values.previous) {
-    const latest = RELEASES.at(-1) as Release
-    return builds(paths, current, { title: latest, root: rootOf(latest) })
-  }
+  if (values.previous) return builds(paths, current, { title: LAST_RELEASE, root: rootOf(LAST_RELEASE) })
   return values.quick ? builds(paths, current) : besideBrokers(paths)
 }
 

@@ -8,7 +8,7 @@ import type { Cluster } from '../../../../src/index.ts'
 import { fraction } from '../../../../src/protocol/tools/random.ts'
 import { loadFrom } from '../../../compatibility/builds.ts'
 import { ordinaryOptions, podName } from '../../../ordinary.ts'
-import { arrivalTimes, createPool, KEEP_FAILED_MS } from '../../bench/pool-load.ts'
+import { arrivalTimes, KEEP_FAILED_MS } from '../../bench/pool-load.ts'
 import { eventually } from '../../hosts/waiting.ts'
 import { get } from '../client.ts'
 import { setFirewall } from '../firewall.ts'
@@ -93,7 +93,7 @@ async function startMembers(root: string): Promise<Cluster> {
 
 function startRouters(caller: Cluster, { blocksGossip }: PartialFault): Record<string, Router> {
   const keepFailedMs = blocksGossip ? KEEP_FAILED_MS : undefined
-  const pool = createPool<unknown, string>(caller, {
+  const pool = caller.pool<string>({
     endpoint: ({ host }) => host,
     timeoutMs: TIMEOUT_MS,
     keepFailedMs,

@@ -1,5 +1,5 @@
 /**
- * Real processes use topics, presence, a lease and the thread together, beside members of earlier releases, under kills, freezes,
+ * Real processes use topics, presence, a lease and the thread together, beside members of the last release, under kills, freezes,
  * blocked event loops, partitions, broken links and a slow uplink:
  * `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
  */
@@ -9,19 +9,18 @@ import { loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Dice } from '../../../../sim/scenario/dice.ts'
-import { rootOf } from '../../../compatibility/builds.ts'
+import { LAST_RELEASE, rootOf } from '../../../compatibility/builds.ts'
 import { ordinaryOptions } from '../../../ordinary.ts'
 import { Namespaces, obstacle, removeOnSignal } from '../../hosts/namespaces.ts'
 import { evidenceText, type Removal } from '../evidence.ts'
 import { endProblems, leaseProblems, memoryTrend, type Report, type Snapshot, type Term } from './reports.ts'
 
-/** By ordinal. Members are named like the pods of a StatefulSet, since voters need stable names. */
-const RELEASES = ['current', 'current', '0.3', 'current', 'current', '0.4', '0.6', '0.7', '0.2', '0.2'] as const
-const ROOTS = RELEASES.map(rootOf)
+/** Members are named like the pods of a StatefulSet, since voters need stable names. */
 const nameOf = (ordinal: number) => `checkout-reconciliation-${ordinal}`
-const NAMES = [...RELEASES.keys()].map(nameOf)
-const CURRENT = NAMES.filter((_, ordinal) => RELEASES[ordinal] === 'current')
-const WITH_TOPICS = NAMES.filter((_, ordinal) => RELEASES[ordinal] !== '0.2')
+const NAMES = Array.from({ length: 10 }, (_, ordinal) => nameOf(ordinal))
+/** The others run the last release. */
+const CURRENT = [0, 1, 3, 4, 6].map(nameOf)
+const ROOTS = NAMES.map((name) => rootOf(CURRENT.includes(name) ? 'current' : LAST_RELEASE))
 const SEEDS = [0, 1, 8].map(nameOf)
 const VOTERS = [0, 1, 2].map(nameOf)
 /** Never restarted, so that their memory can be followed. The first has a thread. */
@@ -225,7 +224,7 @@ class Soak {
     for (;;) {
       await sleep(2000)
       const finals = new Map(await Promise.all(NAMES.map(async (name) => [name, await this.#snapshot(name)] as const)))
-      const problems = endProblems(new Map([...finals].filter(([name]) => WITH_TOPICS.includes(name))), this.#killed)
+      const problems = endProblems(finals, this.#killed)
       for (const [name, { members, replies }] of finals)
         if (members !== NAMES.toSorted().join() || replies === 0)
           problems.push(`${name} lists ${members}, and got ${replies} replies`)

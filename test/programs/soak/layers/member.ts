@@ -1,4 +1,4 @@
-/** A process of the soak: `member.js PACKAGE_ROOT OPTIONS VOTER...`. It uses every feature that its release has, and reports what it sees. */
+/** A process of the soak: `member.js PACKAGE_ROOT OPTIONS VOTER...`. It uses every feature, and reports what it sees. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -77,7 +77,7 @@ function compete() {
 }
 
 function snapshot(): Snapshot {
-  const entries = cluster.presence?.find('') ?? []
+  const entries = cluster.presence.find('')
   return {
     ...counts,
     published,
@@ -88,7 +88,7 @@ function snapshot(): Snapshot {
       .map(({ name }) => name)
       .join(),
     presence: entries.map(({ member, key, value }) => JSON.stringify([member.name, key, value])).sort(),
-    incidents: cluster.history?.().filter(({ name }) => name === cluster.self.name),
+    incidents: cluster.history().filter(({ name }) => name === cluster.self.name),
     liveBytes: meter.heldBytes(),
     residentBytes: meter.residentBytes(),
   }
@@ -103,15 +103,13 @@ process.on('message', (command: Command) => {
 cluster.on('warning', ({ code }) => report({ type: 'warning', code }))
 cluster.on('leave', ({ name, instance }, reason) => {
   if (reason !== 'failed') return
-  const incident = cluster.history?.().findLast((entry) => entry.name === name)
+  const incident = cluster.history().findLast((entry) => entry.name === name)
   report({ type: 'removed', removal: { observer: cluster.self.name, name, instance, atMs: Date.now(), incident } })
 })
 cluster.on('message', ({ how, data, reply }) => how === 'ask' && reply(data))
-const topic = cluster.topic?.<Published>('soak')
-if (topic !== undefined) {
-  subscribe(topic)
-  compete()
-}
+const topic = cluster.topic<Published>('soak')
+subscribe(topic)
+compete()
 await cluster.start()
 report({ type: 'started' })
 setInterval(async () => {
@@ -119,5 +117,4 @@ setInterval(async () => {
   for await (const _ of cluster.askAll('ping', { timeoutMs: 900 })) counts.replies++
 }, 1000)
 // leave() refuses further writes before the state changes.
-if (topic !== undefined)
-  await publish(topic).catch((error) => (error.code === 'ROLLCALL_STATE' ? undefined : Promise.reject(error)))
+await publish(topic).catch((error) => (error.code === 'ROLLCALL_STATE' ? undefined : Promise.reject(error)))

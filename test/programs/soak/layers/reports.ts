@@ -27,8 +27,8 @@ export interface Snapshot {
   /** By the publisher's instance. */
   readonly subscriptions: Readonly<Record<string, Subscription>>
   readonly presence: readonly string[]
-  /** Its own stalls and isolations. Undefined before 0.5. */
-  readonly incidents: readonly Incident[] | undefined
+  /** Its own stalls and isolations. */
+  readonly incidents: readonly Incident[]
   readonly liveBytes: number
   readonly residentBytes: number
 }
