@@ -19,7 +19,14 @@ export interface Break {
 export const BROKEN_EXAMPLES: readonly Break[] = []
 
 /** `contract.release.test.ts` runs them. */
-export const BROKEN_CONTRACT: readonly Break[] = []
+export const BROKEN_CONTRACT: readonly Break[] = [
+  {
+    step: '`stats().pools`',
+    file: 'test/contract/pool.ts',
+    before: /stats\(\)\.pools\)\.toEqual\(\{(.*)\}\)\n.*/,
+    now: 'stats().poolsByName).toEqual({ price: {$1, rejected: 0, peers: 2 } })',
+  },
+]
 
 /** Edits a copy of the last release's files. */
 export function applySteps(root: string, breaks: readonly Break[]): void {
