@@ -62,4 +62,9 @@ export interface Topic<T = unknown, M = unknown> {
   once(event: 'gap', handler: (gap: TopicGap<M>) => void): this
   /** Removes a handler that on() or once() has added. */
   off(event: 'gap', handler: (gap: TopicGap<M>) => void): this
+  /**
+   * @internal For the Socket.IO adapter. Reports whether each peer subscribes, hidden ones too, as soon as that is known
+   * and whenever it changes. It reports undefined when the peer leaves. A topic has one listener, until the end.
+   */
+  watchSubscribers(listener: (name: string, subscribes: boolean | undefined) => void): void
 }
