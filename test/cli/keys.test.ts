@@ -8,7 +8,6 @@ const member = (name: string, fields: Partial<MemberKeys> = {}): MemberKeys => (
   name,
   address: `${name}:7390`,
   state: 'alive',
-  legacy: false,
   fingerprints: ['old'],
   sealing: 'require',
   ...fields,
@@ -28,7 +27,6 @@ describe('The advice of rollcall keys', () => {
   it.each<[string, Partial<MemberKeys>]>([
     ['suspect', { state: 'suspect' }],
     ['failed', { state: 'failed', fingerprints: null }],
-    ['runs 0.2', { legacy: true, fingerprints: null }],
     ['keys differ', { fingerprints: null }],
     ['sealing is behind', { sealing: 'send' }],
   ])('names a member with "%s" until it is ignored', (text, fields) => {

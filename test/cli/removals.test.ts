@@ -17,7 +17,7 @@ function removals(seen: Record<string, object[]>) {
     address: '',
     observations: observations.map((observation) => ({ ...observation, seenBy: name })),
   }))
-  return removalsOf({ accounts, listed: [], failed: [], older: [], silent: [], vacant: [] })
+  return removalsOf({ accounts, listed: [], failed: [], silent: [], vacant: [] })
 }
 
 describe('Recent removals', () => {

@@ -7,7 +7,7 @@
  */
 import { KINDS } from '../../src/layers/index.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
-import type { Address, Life, PacketKind, Packet } from '../../src/protocol/types.ts'
+import type { Address, Life, MessageKind, Packet } from '../../src/protocol/types.ts'
 import { putUint16, writeId } from '../../src/wire/bytes.ts'
 import { writeChecksum, writeHeader } from '../../src/wire/header.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES } from '../../src/wire/limits.ts'
@@ -66,7 +66,6 @@ export class Heard {
   packet({ sender, message, updates }: Packet): void {
     this.lives.add(sender)
     if ('sequence' in message) this.sequences.add(message.sequence)
-    if ('number' in message) this.sequences.add(message.number)
     if (message.kind === 'broadcast') for (const { number } of message.items) this.sequences.add(number)
     if ('nonce' in message) this.nonces.add(message.nonce)
     if ('round' in message) this.sequences.add(message.round)
@@ -86,7 +85,7 @@ type Part =
   | 'life' | 'wanted' | 'given' | 'said' | 'broadcasts' | 'ranges' | 'segment' | 'stream-ack' | 'chunk' | 'bitmap' | 'pull' | 'instances' | 'repair' | 'author'
 
 /** Behind the sender's name. The last two of each are left out now and then: many kinds end with an address that may be missing. */
-const BODIES: Readonly<Record<PacketKind, readonly Part[]>> = {
+const BODIES: Readonly<Record<MessageKind, readonly Part[]>> = {
   ping: ['sequence', 'name', 'instance', 'sum', 'count', 'quiet'],
   ack: ['sequence', 'life', 'sum', 'count', 'quiet', 'host', 'port'],
   'ping-req': ['sequence', 'name', 'instance', 'host', 'port'],
@@ -99,8 +98,6 @@ const BODIES: Readonly<Record<PacketKind, readonly Part[]>> = {
   page: ['nonce', 'cursor', 'cursor', 'flag'],
   compare: ['nonce', 'cookie', 'wanted', 'small'],
   compared: ['nonce', 'given'],
-  message: ['sequence', 'instance', 'flag', 'said'],
-  answer: ['sequence', 'instance', 'flag', 'said'],
   broadcast: ['instance', 'flag', 'broadcasts', 'repair'],
   heard: ['flag', 'quiet', 'instance', 'instance', 'ranges', 'padding', 'pull'],
   stream: ['instance', 'segment', 'stream-ack'],
@@ -174,7 +171,7 @@ export class Datagrams {
     return bytes
   }
 
-  #body(kind: PacketKind, sender: string): void {
+  #body(kind: MessageKind, sender: string): void {
     const dice = this.#dice
     const parts = BODIES[kind]
     const left = dice.once(3) && parts.length > 2 ? 2 : 0

@@ -10,7 +10,10 @@ describe('The API page', () => {
   })
 
   it('may show any overload of a function', () => {
-    const other = page.replace('constraints?: StepConstraints', 'lengthMs: number | undefined')
+    const other = page.replace(
+      'checkProperty(options?: PropertyOptions)',
+      'checkProperty(module: string | URL, options?: PropertyModuleOptions)',
+    )
     expect(other).not.toBe(page)
     expect(signatureProblems(other)).toEqual([])
   })

@@ -14,19 +14,11 @@ import { read, repositoryFiles } from '../repository.ts'
 
 const ENTRIES = ['rollcall', 'rollcall/socket.io', 'rollcall/sim', 'rollcall/sim/arbitraries', 'rollcall/sim/backends']
 
-/** Users implement the first, and the others are shown as parts of `ClusterPool` and `ClusterPresence`. */
-const WITHOUT_LIST = ['LeaseStore', 'Pool', 'Presence']
+/** Users implement the first, and the second is shown as a part of `ClusterPool`. */
+const WITHOUT_LIST = ['LeaseStore', 'Pool']
 
-/** The type parameters that are passed on from a cluster or a simulation, and the one for test stubs. */
-const IMPLIED = /^(?:[MDPSVC]|Use)\b/
-
-/** The types that only widen one of their arguments, to text or for stubs, and the index of that argument. */
-const WRAPPERS = new Map([
-  ['MethodOptions', 0],
-  ['WithText', 0],
-  ['Widened', 0],
-  ['CallOrStub', 1],
-])
+/** The type parameters that are passed on from a cluster or a simulation. */
+const IMPLIED = /^[MDPSVC]\b/
 
 interface Declaration {
   readonly entry: string
@@ -91,8 +83,8 @@ function shortTypes(text: string): string {
   const { items, end } = listAt(text, match.index + name.length)
   const all = items.map(shortTypes)
   const implied = DECLARATIONS.has(name) ? all.findIndex((item) => IMPLIED.test(item)) : -1
-  const wrapped = WRAPPERS.get(name)
-  const type = wrapped === undefined ? withList(name, implied < 0 ? all : all.slice(0, implied)) : all[wrapped]
+  // `WithText` only widens its argument.
+  const type = name === 'WithText' ? all[0] : withList(name, implied < 0 ? all : all.slice(0, implied))
   return `${text.slice(0, match.index)}${type}${shortTypes(text.slice(end))}`
 }
 
@@ -126,15 +118,12 @@ function isError(name: string): boolean {
   return / extends \w*Error /.test(DECLARATIONS.get(name)?.head ?? '')
 }
 
-/** With those that an interface inherits, unless they are deprecated, and without the constructor of an error. */
+/** With those that an interface inherits, and without the constructor of an error. */
 function membersOf(name: string): string[] {
   const { kind, head = '', members = [] } = DECLARATIONS.get(name) ?? {}
   const bases = kind === 'interface' ? (/ extends (.*)/.exec(head)?.[1]?.match(/\w+/g) ?? []) : []
   const own = members.map((member) => signatureOf(member).replace(/^constructor/, `new ${name}`))
-  return [
-    ...own.filter((member) => !(isError(name) && member.startsWith('new '))),
-    ...bases.filter((base) => !base.startsWith('Deprecated')).flatMap(membersOf),
-  ]
+  return [...own.filter((member) => !(isError(name) && member.startsWith('new '))), ...bases.flatMap(membersOf)]
 }
 
 /** The fields of a type, or what an alias stands for. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { KINDS } from '../../src/layers/index.ts'
-import type { Incarnation, Instance, PacketKind } from '../../src/protocol/types.ts'
+import type { Incarnation, Instance, MessageKind } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 import type { DropReason } from '../../src/wire/header.ts'
 import { HEADER_BYTES, HELLO_MIN_BYTES, NAME_LIMIT } from '../../src/wire/limits.ts'
@@ -64,7 +64,7 @@ function optionalTuple(...rules: readonly Omit<FieldRule, 'field'>[]): Omit<Fiel
 }
 
 /** Every kind with every field of its body, in order. */
-const BODIES: Readonly<Record<PacketKind, { readonly number: number; readonly rules: readonly FieldRule[] }>> = {
+const BODIES: Readonly<Record<MessageKind, { readonly number: number; readonly rules: readonly FieldRule[] }>> = {
   ping: {
     number: 1,
     rules: [
@@ -161,11 +161,6 @@ const BODIES: Readonly<Record<PacketKind, { readonly number: number; readonly ru
       },
     ],
   },
-  message: {
-    number: 14,
-    rules: [{ field: 'sender', ...name }, { field: 'number', ...uint32 }, { field: 'target instance', ...instance }, { field: 'asks', ...flag }, { field: 'data', ...said }],
-  },
-  answer: { number: 15, rules: [{ field: 'sender', ...name }, { field: 'number', ...uint32 }, { field: 'target instance', ...instance }, { field: 'to all', ...flag }, { field: 'data', ...said }] },
   broadcast: {
     number: 16,
     rules: [

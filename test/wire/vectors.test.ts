@@ -17,7 +17,7 @@ interface WrittenUpdate {
   readonly accuser?: string
   readonly refused?: boolean
 }
-type WrittenMessage = Message & { readonly cookie?: unknown; readonly data?: unknown }
+type WrittenMessage = Message & { readonly cookie?: unknown }
 interface WrittenPacket {
   readonly sender: Life
   readonly message: WrittenMessage
@@ -73,7 +73,6 @@ function messageOf(message: WrittenMessage): Message {
     const segment = message.segment && { ...message.segment, payload: bytesOf(String(message.segment.payload)) }
     return { ...message, segment, ack: message.ack && { ...message.ack, received: bytesOf(String(message.ack.received)) } }
   }
-  if (typeof message.data === 'string') return Object.assign({}, message, { data: bytesOf(message.data) })
   return typeof message.cookie === 'string' ? Object.assign({}, message, { cookie: bytesOf(message.cookie) }) : message
 }
 

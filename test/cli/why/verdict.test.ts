@@ -22,7 +22,7 @@ const refusal = (name, cause = 'wrong-key') => ({ name, address: name, cause, ag
 const refuted = (name, accuser) => ({ name, cause: 'refuted', ageMs: 5000, accusers: [accuser] })
 
 function why(about, accounts, more = {}) {
-  const survey = { accounts, listed: accounts, failed: [], older: [], silent: [], vacant: [], ...more }
+  const survey = { accounts, listed: accounts, failed: [], silent: [], vacant: [], ...more }
   const subject = parseSubject(about)
   const found = verdict(subject, survey)
   return { ...found, text: reportLines(subject, survey, found).join('\n'), incidents: reportedIncidents(found, 1e6) }
@@ -136,12 +136,6 @@ describe('A removal', () => {
     expect(why('api-3', accounts).fits).toContain('busy')
   })
 
-  it('may be due to a key if the witnesses do not compare keys', () => {
-    const witness = { ...account('api-1', removal(62_000, { returned: BACK })), isBasic: true, hasKeys: true }
-    const own = account('api-3', { cause: 'cut-off', ageMs: 47_000, forMs: 20_000 })
-    expect(why('api-3', [witness, own]).fits).toEqual(['dropped', 'wrong-key'])
-  })
-
   it('of another member at the same address is shown, but is not the verdict', () => {
     const earlier = removal(9000, { name: 'job-7', instance: 'other', cause: 'exited' })
     const { cause, text } = why('api-3', [account('api-1', earlier), account('api-3')])
@@ -200,9 +194,9 @@ describe('The report', () => {
     expect(why('api-3', [account('api-1', ...same)]).sickAccuser).toBeUndefined()
   })
 
-  it('names older peers, and claims nothing if there are no others', () => {
-    const { text } = why('10.0.0.9', [], { older: ['api-1'] })
-    expect(text).toContain('Skipped api-1')
+  it('claims nothing if no member has replied', () => {
+    const { text } = why('10.0.0.9', [], { silent: ['api-1'] })
+    expect(text).toContain('No reply to this command from api-1')
     expect(text).not.toContain('Nothing from')
   })
 })
