@@ -6,7 +6,8 @@
 import type { ChanceTally } from '../checks/chance.ts'
 import { WaiverTally, type WaiverTotals } from '../checks/waivers.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
-import { combined, type Exercised, NOTHING_EXERCISED, notCovered } from '../play/exercised.ts'
+import { combined, type Exercised, NOTHING_EXERCISED } from '../play/exercised.ts'
+import { gapsIn, gapText } from '../play/untested.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import type { Job } from '../search/scenarios.ts'
 import type { Status } from '../../src/cli/command.ts'
@@ -225,7 +226,7 @@ export class Tally {
   /** What the worlds do not prove, if there were enough of them to prove it. Each entry fails the swarm. */
   get unproven(): readonly string[] {
     if (this.worlds === 0) return ['no scenario ran, as none of these seeds has all the required faults']
-    const uncovered = notCovered(this.exercised ?? NOTHING_EXERCISED, this.worlds)
+    const uncovered = gapsIn({ ...(this.exercised ?? NOTHING_EXERCISED), runs: this.worlds, limit: '--seeds' }).map(gapText)
     // A plain client or server may rightly behave the same under every fault.
     if (this.#isProgram || uncovered.length > 0) return uncovered
     if (this.subject === 'service') {

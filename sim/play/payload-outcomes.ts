@@ -3,16 +3,17 @@
  * without the words that have a digit.
  */
 import { createHash } from 'node:crypto'
-import { escaped } from '../../src/characters.ts'
 import { counted } from '../scenario/sentences.ts'
 import { brief, errorText } from '../simulation/plain-text.ts'
 
 const MAX_ENTRIES = 256
 /** Fewer calls may all have met faults. */
 const MIN_FAILURES = 10
-/** How often a search may warn by chance, where many calls rightly fail, such as those that miss the leader. */
+/** How often a correct test may fail by chance. */
 const FALSE_ALARMS = 0.001
-const MAX_WARNINGS = 3
+/** For the swarm results of 0.16 and earlier, which do not count their hosts. */
+const USUAL_HOSTS = 5
+const MAX_NAMED = 3
 const MAX_ERROR_LENGTH = 200
 const HASH_LENGTH = 8
 
@@ -55,9 +56,14 @@ export function combinedPayloads(one?: PayloadOutcomes, other?: PayloadOutcomes)
   return one && other ? bounded([...Object.entries(one), ...Object.entries(other)]) : (one ?? other)
 }
 
-export function failingPayloadLines(
+/**
+ * Describes the payloads that failed too often for chance, as clauses. It gives each the benefit of the doubt: that only one of the
+ * `hosts` accepts it, as a leader does, and that faults hit it there as often as they hit the other calls.
+ */
+export function failingPayloads(
   outcomes: PayloadOutcomes,
   { made, succeeded }: { readonly made: number; readonly succeeded: number },
+  hosts: number = USUAL_HOSTS,
 ): readonly string[] {
   const suspects = Object.entries(outcomes).flatMap(([key, outcome]) =>
     outcome === true || outcome.count < MIN_FAILURES ? [] : { key, ...outcome },
@@ -66,19 +72,18 @@ export function failingPayloadLines(
   const ofOtherPatterns = patterns.reduce((rest, { count }) => rest - count, made)
   const failing = suspects.filter(({ key, count }) => {
     const others = ofOtherPatterns - (patterns.some((pattern) => key.startsWith(pattern.key)) ? 0 : count)
-    return isBeyondChance(count, 1 - succeeded / others, Object.keys(outcomes).length)
+    return isBeyondChance(count, 1 - succeeded / others / hosts, Object.keys(outcomes).length)
   })
   return failing
     .filter(({ key }) => !failing.some((pattern) => key !== pattern.key && key.startsWith(pattern.key)))
     .sort((one, other) => other.count - one.count)
-    .slice(0, MAX_WARNINGS)
+    .slice(0, MAX_NAMED)
     .map(({ key, count, payload, error }) => {
       const isOne = failing.some(
         (one) => one.key.length > HASH_LENGTH && one.key.startsWith(key) && one.count === count,
       )
       const calls = `${counted(count, 'call')} with ${isOne ? '' : 'a payload like '}${payload}`
-      const remedy = 'Make it succeed without faults, or return an expected error instead of throwing it.'
-      return escaped(`None of ${calls} succeeded; one failed with: ${error}. ${remedy}`)
+      return `none of ${calls} succeeded; one failed with: ${error}`
     })
 }
 

@@ -6,8 +6,8 @@ import type { PropertyCoverage } from './coverage.ts'
 /**
  * - `PROPERTY_FAILED`: a run failed.
  * - `PROPERTY_FLAKY`: a run failed, and its scenario ran differently the second time.
- * - `PROPERTY_NOT_COVERED`: no run failed, but no call succeeded, a `sometimes` condition was never true, or `timeLimitMs` ended the first
- *   run or a stuck one.
+ * - `PROPERTY_NOT_COVERED`: no run failed, but the runs tested too little. For example, no call succeeded, no requested fault
+ *   occurred, or a `sometimes` condition was never true.
  */
 export type PropertyErrorCode = 'PROPERTY_FAILED' | 'PROPERTY_FLAKY' | 'PROPERTY_NOT_COVERED'
 

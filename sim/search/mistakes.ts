@@ -4,7 +4,7 @@ import type { RunOptions } from '../play/options.ts'
 import { runScenario } from '../play/play.ts'
 import { announceRerun } from '../play/reruns.ts'
 import { hasFailed, type Run } from '../play/run.ts'
-import type { Step } from '../scenario/scenario.ts'
+import { isHarmless, withoutFaults } from '../scenario/harmless.ts'
 
 /** Whether the run was refused for a reason that no bug of the service can cause, such as an API that is not simulated. */
 export function isCertainMistake<S, M>(run: Run<S, M>): boolean {
@@ -19,16 +19,17 @@ export function isCertainMistake<S, M>(run: Run<S, M>): boolean {
 export async function mistakeIn<S, M>(run: Run<S, M>, options: RunOptions<S, M>): Promise<SimulationError | undefined> {
   const refusal = refusalIn(run)
   if (refusal === undefined || !isAboutArgument(refusal)) return refusal
-  const { network, clocks, ...scenario } = run.scenario
+  const { network, clocks } = run.scenario
   const { steps, signals } = run.sim.record
   if ((network ?? clocks) === undefined && steps.every(isHarmless) && signals.length === 0) return refusal
-  announceRerun(scenario, options, 'mistake')
-  const withoutFaults = await runScenario({ ...scenario, steps: scenario.steps.filter(isHarmless) }, options)
-  return refusalIn(withoutFaults)?.code === refusal.code ? refusal : undefined
+  announceRerun(run.scenario, options, 'mistake')
+  const control = await runScenario(withoutFaults(run.scenario), options)
+  return refusalIn(control)?.code === refusal.code ? refusal : undefined
 }
 
-/** Calls are allowed to fail, so their misuse counts only if none has succeeded. */
+/** Calls are allowed to fail, so their misuse explains a failure only if none has succeeded. */
 function refusalIn<S, M>(run: Run<S, M>): SimulationError | undefined {
+  if (run.payloadError !== undefined) return run.payloadError
   const ofCalls = run.calls.counts.succeeded === 0 ? run.calls.misuse : undefined
   if (!hasFailed(run)) return ofCalls
   // A final condition may go on after the simulator has refused something, and then fail for that reason.
@@ -39,8 +40,4 @@ function refusalIn<S, M>(run: Run<S, M>): SimulationError | undefined {
 
 function isAboutArgument({ code }: SimulationError): boolean {
   return code === 'SIMULATION_OPTIONS' || code === 'SIMULATION_HOST'
-}
-
-function isHarmless(step: Step): boolean {
-  return step.do === 'call' || step.do === 'add' || step.do === 'heal'
 }

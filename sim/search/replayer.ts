@@ -2,7 +2,7 @@
 import { isError } from '../../src/input/realm.ts'
 import { drawLines } from '../kernel/random.ts'
 import { type RunOptions, shownTo } from '../play/options.ts'
-import { confirmFailure, runScenario } from '../play/play.ts'
+import { runScenario } from '../play/play.ts'
 import type { Outcome } from '../play/report.ts'
 import { announceRerun } from '../play/reruns.ts'
 import { causeOf, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
@@ -82,9 +82,7 @@ async function replayOnce<S, M>(
   }
   announceRerun(scenario, options, 'investigation')
   const run = await runScenario(scenario, shownTo(watch, options), { patienceMs })
-  // Shrinking must not end at a scenario that fails only by a kill, since its replay would pass.
-  const confirmed = isCertainMistake(run) ? run : await confirmFailure(run, { options, longCalm: 'skip' })
-  return { ...replayOf(confirmed), formedAtMs }
+  return { ...replayOf(run), formedAtMs }
 }
 
 async function compareRuns<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<string> {

@@ -3,7 +3,7 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import { type Exercised, exercisedBy } from '../play/exercised.ts'
 import { FAULT_TABLE } from '../play/fault-table.ts'
-import { hasFailedDuringFaults, type Run } from '../play/run.ts'
+import type { Run } from '../play/run.ts'
 import { PROPERTY_FAULTS, type SearchFault } from '../scenario/constraints.ts'
 import type { Property } from './options.ts'
 import { memberSettings } from './settings.ts'
@@ -11,14 +11,11 @@ import { memberSettings } from './settings.ts'
 /** Plain data, since it crosses between threads. */
 export interface RunSummary {
   readonly hasPassed: boolean
-  readonly hasFailedDuringFaults: boolean
   /** Whether a member removed another as failed. */
   readonly hasRemoval: boolean
   readonly exercised: Exercised
   /** Those of {@link countedFaults} that occurred. */
   readonly faults: readonly SearchFault[]
-  /** The error of the first call that used the simulator wrongly. */
-  readonly misuse: Pick<Error, 'message'> | undefined
   /** The settings that programs chose. Undefined without programs, and after a failure. */
   readonly programSettings: readonly Settings[] | undefined
 }
@@ -26,14 +23,12 @@ export interface RunSummary {
 /** Throws `SIMULATION_OPTIONS` if a condition was not written correctly, since the run then says nothing. */
 export function summarize<S, M>(run: Run<S, M>, property: Property<S, M>): RunSummary {
   refuseIf([...run.conditions.problems], 'the conditions of checkProperty have')
-  const { report, calls, sim } = run
+  const { report, sim } = run
   return {
     hasPassed: report.outcome.ok,
-    hasFailedDuringFaults: hasFailedDuringFaults(run),
     hasRemoval: report.stats.membership.leaves.failed > 0,
-    exercised: exercisedBy(run),
+    exercised: exercisedBy(run, property.faults),
     faults: countedFaults(property).filter((fault) => FAULT_TABLE[fault].occurred(run)),
-    misuse: calls.misuse && { message: calls.misuse.message },
     programSettings: report.outcome.ok && property.program !== undefined ? memberSettings(sim) : undefined,
   }
 }

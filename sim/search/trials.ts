@@ -1,6 +1,5 @@
 /** The runs of a property search, in order. Each depends on what those before it have shown. */
 import type { Settings } from '../../src/protocol/settings/settings.ts'
-import { LINGER_MS } from '../play/calls.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { type Turn, turnsFrom } from '../scenario/turns.ts'
 import { scenarioFor } from './generator.ts'
@@ -13,8 +12,6 @@ export interface Trial {
   readonly turn: Turn
   /** Those of the run before it. */
   readonly programSettings: readonly Settings[] | undefined
-  /** How long it waits for open calls, once it has passed. */
-  readonly lingerMs: number
 }
 
 export class Trials<S, M> {
@@ -24,7 +21,6 @@ export class Trials<S, M> {
   readonly #upcoming: Turn[] = []
   #remaining: number
   #programSettings: readonly Settings[] | undefined
-  #lingerMs = LINGER_MS
 
   constructor(property: Property<S, M>) {
     this.plan = propertyPlan(property)
@@ -40,7 +36,7 @@ export class Trials<S, M> {
   /** The present trial, or a forecast of a later one, which holds unless a run in between shows something new. */
   peek(ahead: number = 0): Trial {
     while (this.#upcoming.length <= ahead) this.#upcoming.push(this.#turns.next().value)
-    return { turn: this.#upcoming[ahead] as Turn, programSettings: this.#programSettings, lingerMs: this.#lingerMs }
+    return { turn: this.#upcoming[ahead] as Turn, programSettings: this.#programSettings }
   }
 
   scenarioOf({ turn, programSettings }: Trial): Scenario {
@@ -48,11 +44,9 @@ export class Trials<S, M> {
   }
 
   /** Moves on from the present trial, which has passed. */
-  advance({ programSettings, exercised }: RunSummary): void {
+  advance({ programSettings }: RunSummary): void {
     this.#upcoming.shift()
     this.#remaining--
     this.#programSettings = programSettings
-    // Waiting for a call that hangs is costly, and one such call justifies the warning.
-    if (exercised.calls?.unsettled !== undefined) this.#lingerMs = 0
   }
 }

@@ -1,0 +1,162 @@
+/**
+ * The rules that keep a test from passing if it has tested nothing, or if its condition cannot fail. `checkProperty`, `play`
+ * and the commands all apply this table, and `sim/docs/properties.md` lists it.
+ */
+import { escaped } from '../../src/characters.ts'
+import { counted, enumerated } from '../scenario/sentences.ts'
+import { UNAWAITED_REMEDY } from '../service/unawaited.ts'
+import { failingPayloads } from './payload-outcomes.ts'
+import type { Tested } from './tested.ts'
+
+/** What the runs of a test have shown. */
+export interface Evidence extends Tested {
+  readonly runs: number
+  /** What to raise for more runs. Undefined if the test plays one given scenario. */
+  readonly limit: string | undefined
+}
+
+interface Rule {
+  /** Set if one scenario may rightly break it, such as a saved failure after its fix. */
+  readonly needsSearch?: true
+  /**
+   * What was missing, as clauses. Some rules also fail the run in which they are broken, and then only a swarm result of 0.16
+   * or earlier has a pass to overturn. A rule without `find` only fails a run.
+   */
+  readonly find?: (evidence: Evidence) => readonly string[]
+  readonly remedy: string | ((evidence: Evidence) => string)
+}
+
+/** A broken rule. */
+export interface Gap {
+  readonly rule: RuleName
+  /** A clause. */
+  readonly problem: string
+  /** Sentences. */
+  readonly remedy: string
+}
+
+/** The rules that fail a run at once. */
+type RunRule = 'hung-call' | 'changed-payload' | 'false-in-array' | 'unawaited' | 'never-ready' | 'refused-metadata'
+
+export type RuleName =
+  | RunRule
+  | 'no-program'
+  | 'hidden-services'
+  | 'missing-call'
+  | 'no-success'
+  | 'misused-call'
+  | 'failing-payload'
+  | 'never-true'
+  | 'no-fault'
+
+export const PROGRAM_REMEDY: string = "Check the program's entry file and env: it inherits no environment variables."
+
+export const RULES: Readonly<Record<RuleName, Rule> & Record<RunRule, { readonly remedy: string }>> = {
+  'no-program': {
+    needsSearch: true,
+    find: ({ programs }) =>
+      programs?.isActive === false && (programs.exited ?? programs.idle) === undefined
+        ? ['no program ran, since the option program returned undefined for every host']
+        : [],
+    remedy: 'Return an object with an entry.',
+  },
+  'hidden-services': {
+    find: ({ hidPrograms }) =>
+      hidPrograms === true
+        ? ['the conditions found no program in sim.services, since none got past its top-level await']
+        : [],
+    remedy: 'If it awaits cluster.closed, write cluster.closed.then(...) instead.',
+  },
+  'missing-call': {
+    find: ({ lacksCall }) => (lacksCall === true ? ['the scenario has calls, but none was made'] : []),
+    remedy: 'Add the option call.',
+  },
+  'no-success': {
+    needsSearch: true,
+    find: ({ calls, programs, runs }) => {
+      if (calls?.succeeded !== 0) return []
+      const example = calls.error === undefined ? '' : `; one failed with: ${calls.error}`
+      const exit = programs?.exited === undefined ? '' : `; ${programs.exited}`
+      return [`none of ${counted(calls.made, 'call')} succeeded in ${counted(runs, 'run')}${example}${exit}`]
+    },
+    remedy: ({ calls, programs, limit }) => {
+      if (programs?.exited !== undefined) return PROGRAM_REMEDY
+      return calls?.made === 0
+        ? `Let the service start before the calls, or raise ${limit}.`
+        : 'Make the calls succeed when there is no fault: until then the conditions say nothing about them.'
+    },
+  },
+  'misused-call': {
+    find: ({ calls }) =>
+      calls?.misuse === undefined ? [] : [`some calls misused the simulator, and so tested nothing: ${calls.misuse}`],
+    remedy: 'Correct the option call.',
+  },
+  'failing-payload': {
+    find: ({ calls, payloads = {}, mostHosts }) =>
+      calls === undefined || calls.succeeded === 0 ? [] : failingPayloads(payloads, calls, mostHosts),
+    remedy: 'Make it succeed without faults, or return an expected error instead of throwing it.',
+  },
+  'hung-call': {
+    find: ({ calls: { unsettled } = {} }) =>
+      unsettled === undefined
+        ? []
+        : [`${counted(unsettled.count, 'call')} never settled, such as ${unsettled.example}`],
+    remedy: 'If a call may wait for ever, give it a timeout.',
+  },
+  'changed-payload': {
+    find: ({ changedPayload }) => (changedPayload === undefined ? [] : [changedPayloadProblem(changedPayload)]),
+    remedy: 'In call, give the service structuredClone(payload).',
+  },
+  'false-in-array': {
+    find: ({ arrayConditions = [] }) =>
+      arrayConditions.map((name) => `the condition ${JSON.stringify(name)} returned an array that contains false`),
+    remedy: 'If that is no failure, return nothing.',
+  },
+  unawaited: { remedy: UNAWAITED_REMEDY },
+  'never-true': {
+    needsSearch: true,
+    find: ({ sometimes, hints, runs }) =>
+      Object.keys(sometimes)
+        .filter((name) => sometimes[name] === 0)
+        .map((name) => {
+          const hint = Object.hasOwn(hints, name) ? `; ${hints[name]}` : ''
+          return `the sometimes condition ${JSON.stringify(name)} was never true in ${counted(runs, 'run')}${hint}`
+        }),
+    remedy: ({ limit }) => `Add the faults or calls that lead there, or raise ${limit}.`,
+  },
+  'no-fault': {
+    needsSearch: true,
+    find: ({ unmetFaults = [], runs }) =>
+      unmetFaults.length === 0
+        ? []
+        : [`none of the requested faults (${enumerated(unmetFaults)}) occurred in ${counted(runs, 'run')}`],
+    remedy: ({ limit }) => `Add calls that they can hit, choose other faults, or raise ${limit}.`,
+  },
+  'never-ready': {
+    remedy: 'A real rollout would stall. Check what the process waits for, and what rollout.ready tests.',
+  },
+  'refused-metadata': {
+    remedy: 'Its readMetadata has refused a value. Correct the metadata, or let readMetadata accept it.',
+  },
+}
+
+export function changedPayloadProblem(change: string): string {
+  return `a call's payload was changed, which the history of calls and later runs share: ${change}`
+}
+
+/** Why a test that has no failure must not pass. Empty if it may. */
+export function gapsIn(evidence: Evidence): readonly Gap[] {
+  return Object.entries<Rule>(RULES).flatMap(([rule, { needsSearch, find, remedy }]) => {
+    if (find === undefined || (needsSearch === true && evidence.limit === undefined)) return []
+    return find(evidence).map((problem) => ({
+      rule: rule as RuleName,
+      problem: escaped(problem),
+      remedy: typeof remedy === 'string' ? remedy : remedy(evidence),
+    }))
+  })
+}
+
+/** One line, which begins in lower case. */
+export function gapText({ problem, remedy }: Pick<Gap, 'problem' | 'remedy'>): string {
+  return `${problem.replace(/\.$/, '')}. ${remedy}`
+}
