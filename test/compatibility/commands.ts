@@ -10,6 +10,7 @@ import { cli, LAST_RELEASE, programOf, type Version } from './releases.ts'
 async function expectWatchFollows(fleet: Fleet, version: Version, flags: string[], visitor: string, other: Version) {
   const watch = spawn(process.execPath, [programOf(version, 'rollcall'), 'watch', ...flags], {
     stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: 60_000,
   })
   onTestFinished(() => void watch.kill('SIGKILL'))
   const ended = once(watch, 'close')
@@ -21,11 +22,11 @@ async function expectWatchFollows(fleet: Fleet, version: Version, flags: string[
       if (hasEnded) throw new Error(`watch of ${version} ended without printing ${pattern}:\n${text}`)
     }
   }
-  for (const { address } of fleet.members) await printed(address)
+  await printed(`${fleet.members.length} members: `)
   const member = await fleet.start(visitor, other)
   await printed(`join +${visitor} `)
   await fleet.stop(member)
-  await printed(`leave +${visitor} .*left`)
+  await printed(`leave \\(left\\) +${visitor} `)
   watch.kill()
   await ended
 }
@@ -45,7 +46,9 @@ async function runCommands(fleet: Fleet, version: Version, other: Version, keyFi
   const history = await json('history')
   expect(history.entries.flatMap(({ names }) => names)).toContain(visitor)
   const check = await json('check')
-  expect(new Set(check.flatMap(({ findings }) => findings.map(({ state }) => state)))).toContain('ok')
+  expect(check.flatMap(({ findings }) => findings)).toContainEqual(
+    expect.objectContaining({ about: 'list', state: 'good' }),
+  )
   const keys = keyFile === undefined ? undefined : await json('keys', '--wait', '30s')
   if (keys !== undefined) expect(keys).toMatchObject({ ready: true, blockers: [] })
   return { members, why, check, keys }
