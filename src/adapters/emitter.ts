@@ -1,13 +1,14 @@
 /** Sends events and commands to Socket.IO servers from a member that is none. */
 import { RollcallError } from '../index.ts'
 import type { Bus } from './bus.ts'
-import { EMITTER_UID, encodeOptions, MessageType } from './contract.ts'
+import { audienceOf, EMITTER_UID, encodeOptions, MessageType } from './contract.ts'
 import { encode } from './values.ts'
 
 /**
  * Each selection returns a new emitter. `emit()` resolves once `cluster.leave()` would flush it. It rejects with
  * `ROLLCALL_MESSAGE` if it cannot be encoded or queued, and as `publish()` does if the member cannot publish.
- * During `start()` it waits for the join, and rejects with `ROLLCALL_STATE` if the member ends first.
+ * During `start()` it waits for that, and rejects with `ROLLCALL_STATE` if the member ends first. Beside a server with
+ * the same `Cluster` and topic, it rejects with `ROLLCALL_OPTIONS`.
  */
 export interface SocketIoEmitter {
   /** Selects a namespace, with all its clients. The default is `/`. */
@@ -71,7 +72,8 @@ export function emitterOn<M, D>(bus: Bus<M, D>, selection: Selection = EVERYONE)
   /** `build` checks the arguments, and returns the message's data. */
   async function send(what: string, type: number, build: () => object): Promise<void> {
     try {
-      await bus.emit(encode({ type, uid: EMITTER_UID, nsp: selection.nsp, data: build() }))
+      const audience = type === MessageType.BROADCAST ? audienceOf(selection.nsp, selection) : undefined
+      await bus.emit(encode({ type, uid: EMITTER_UID, nsp: selection.nsp, data: build() }), audience)
     } catch (cause) {
       if (cause instanceof RollcallError) throw cause
       const reason = cause instanceof Error ? `: ${cause.message}` : ''

@@ -3,6 +3,8 @@ import { randomBytes } from 'node:crypto'
 
 /** A timer that is this late shows a stall of this process. */
 const STALL_MS = 100
+/** A request with a shorter timeout has no time to spare for a member that may run no server. */
+const SHORTEST_OPTIONAL_MS = 10
 
 export interface Response {
   readonly requestId: string
@@ -22,7 +24,7 @@ export interface Request {
 interface Pending {
   readonly request: Request
   readonly waiting: Set<string>
-  /** Those of `waiting` that may never answer, because they may run no server. They do not count as missing. */
+  /** Those of `waiting` that have not reported whether they run a server. They do not count as missing. */
   readonly optional: Set<string>
   timer: NodeJS.Timeout
   optionalTimer?: NodeJS.Timeout
@@ -41,10 +43,12 @@ export class Requests {
     return this.#pending.size === 0
   }
 
-  /** Returns the request's ID. It waits for the `optional` members until {@link dropOptional}, or nearly its timeout. */
-  add(request: Request, servers: readonly string[], optional: readonly string[] = []): string {
-    const id = randomBytes(8).toString('hex')
+  /** Returns the request's ID, or undefined if it has nobody to wait for. */
+  add(request: Request, servers: readonly string[], possible: readonly string[] = []): string | undefined {
     const { timeoutMs = 0 } = request
+    const optional = timeoutMs < SHORTEST_OPTIONAL_MS ? [] : possible
+    if (servers.length + optional.length === 0) return undefined
+    const id = randomBytes(8).toString('hex')
     const dueAt = performance.now() + timeoutMs
     const end = (): void => this.#end(id, pending)
     const timer = setTimeout(() => {
@@ -59,11 +63,12 @@ export class Requests {
       optional: new Set(optional),
       timer,
     }
-    // A stall prolongs the wait for them, but not Socket.IO's own timer for acknowledgements.
+    // The wait for them must end before Socket.IO's own timer for acknowledgements, unless a stall has hidden their reports.
     const lastMs = timeoutMs / 10
     const giveUp = (): void => {
       const lateMs = performance.now() - (dueAt - lastMs)
-      if (lateMs < Math.min(STALL_MS, lastMs)) this.dropOptional(id)
+      if (lateMs >= Math.min(STALL_MS, lastMs)) return
+      for (const member of pending.optional) this.#stopWaiting(id, pending, member)
     }
     if (optional.length > 0) pending.optionalTimer = setTimeout(giveUp, timeoutMs - lastMs)
     this.#pending.set(id, pending)
@@ -77,17 +82,9 @@ export class Requests {
     if (pending.request.onResponse(type, response, member)) this.#stopWaiting(response.requestId, pending, member)
   }
 
-  /** The member has answered an announcement, so it also gets the requests that followed that. */
-  onAnswered(member: string): void {
+  /** That member runs a server, so it gets the requests that were held for it. */
+  require(member: string): void {
     for (const { optional } of this.#pending.values()) optional.delete(member)
-  }
-
-  /** Concerns one request, or all. */
-  dropOptional(only?: string): void {
-    for (const [id, pending] of [...this.#pending]) {
-      if (only !== undefined && id !== only) continue
-      for (const member of pending.optional) this.#stopWaiting(id, pending, member)
-    }
   }
 
   onRemoved(member: string): void {

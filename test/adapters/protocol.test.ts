@@ -12,16 +12,17 @@ it('numbers the message types as the page does', () => {
   expect(Object.fromEntries(rows)).toEqual({ REPEAT: 0, ...MessageType })
 })
 
-it('names its topics and cuts messages into parts as the page does', async () => {
+it('names its topics and cuts messages into parts as the page does', () => {
   const published = []
   const topic = (name) => ({
     name,
     publish: async ([index, count, bytes]) => void published.push([name, index, count, bytes.length]),
   })
   const bus = Bus.of({ topic, closed: new Promise(() => {}) }, 'socket.io')
-  await bus.publish(Buffer.alloc(512 * 1024 + 1), 'events')
-  await bus.publish(Buffer.alloc(1), 'heartbeats')
-  await bus.publish(Buffer.alloc(1), { member: 'a' })
+  const outcome = { reject: expect.unreachable }
+  bus.publish(Buffer.alloc(512 * 1024 + 1), 'events', outcome)
+  bus.publish(Buffer.alloc(1), 'heartbeats', outcome)
+  bus.publish(Buffer.alloc(1), { member: 'a' }, outcome)
   expect(published).toEqual([
     ['socket.io', 0, 2, 512 * 1024],
     ['socket.io', 1, 2, 1],

@@ -3,6 +3,7 @@ import { createAdapter } from '../../src/adapters/socket.io.ts'
 
 class Base {
   nodesMap = new Map()
+  rooms = new Map()
   uid = 'uid'
   nsp
 
@@ -65,6 +66,7 @@ export function serve(cluster) {
       heard,
       emitWithAck,
       emit: (...data) => void adapter.broadcast({ data }, options()),
+      emitTo: (rooms, ...data) => void adapter.broadcast({ data }, { ...options(), rooms: new Set(rooms) }),
       fetchSockets: async (flags?) => (await adapter.fetchSockets(options(flags))).toSorted(),
     }
   }

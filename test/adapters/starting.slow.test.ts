@@ -2,7 +2,6 @@ import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { DISCOVERY_MS } from '../../src/adapters/discovery.ts'
 import { createEmitter } from '../../src/adapters/socket.io.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName } from '../ordinary.ts'
@@ -106,7 +105,7 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
     ['its port', 2317],
     ['a slow seed', 2317],
     ['a seed that comes after start() has resolved', 7919],
-  ])('while it waits for %s arrives, or is a gap', async (reason, waitMs) => {
+  ])('while it waits for %s arrives, or is a gap if the start has ended', async (reason, waitMs) => {
     const others = await running(2)
     const predecessor = make(8, {}, NEW)
     if (reason === 'its port') await town.settled(predecessor.start())
@@ -125,12 +124,12 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
     await town.run(2000)
     for (const { gaps, main } of others) {
       expect(main.heard.at(-1)).toEqual(['late'])
-      expect(main.heard.length === 2 || gaps.includes(NEW)).toBe(true)
+      expect(waitMs < 5000 ? main.heard[0] : gaps[0]).toEqual(waitMs < 5000 ? ['early'] : NEW)
     }
     expect([fresh.errors, warnings]).toEqual([[], []])
   })
 
-  it('at any moment arrives, or is a gap', async () => {
+  it('at any moment arrives', async () => {
     const others = await running(2, 1)
     town.world.network.linkAll({ latencyMs: [20, 61] })
     for (let atMs = 0; atMs < 500; atMs += 137) {
@@ -140,8 +139,7 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
       fresh.main.emit(atMs)
       await town.settled(started)
       await town.run(5000)
-      for (const { gaps, main } of others)
-        expect(main.heard.flat().includes(atMs) || gaps.includes(fresh.cluster.self.name)).toBe(true)
+      for (const { gaps, main } of others) expect([main.heard.at(-1), gaps]).toEqual([[atMs], []])
       await town.settled(fresh.cluster.leave())
     }
   })
@@ -189,7 +187,7 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
     expect([...others, fresh].flatMap(({ gaps, errors }) => [...gaps, ...errors])).toEqual([])
   })
 
-  it('from an emitter is refused before start(), and then arrives or is a gap', async () => {
+  it('from an emitter is refused before start(), and then arrives', async () => {
     const [server] = await running(1)
     const job = make(9, { thread })
     const emitter = createEmitter(job)
@@ -197,17 +195,17 @@ describe.each([false, true])('An event during a start, with thread: %s,', (threa
     await town.settled(Promise.all([job.start(), emitter.emit('early')]))
     await town.settled(job.leave())
     await town.run(3000)
-    expect(server.main.heard.length === 1 || server.gaps.includes(NEW)).toBe(true)
+    expect([server.main.heard, server.gaps]).toEqual([[['early']], []])
   })
 
-  it.each(['emit()', 'start()'])('from a job that awaits only %s and leaves arrives, or is a gap', async (awaited) => {
+  it.each(['emit()', 'start()'])('from a job that awaits only %s and leaves arrives', async (awaited) => {
     const servers = await running(3)
     town.world.network.linkAll({ latencyMs: [20, 61] })
     const job = make(9, { thread })
     const [started, emitted] = [failureOf(job.start()), createEmitter(job).emit('early')]
     await town.settled(Promise.all([emitted, (awaited === 'emit()' ? emitted : started).then(() => job.leave())]))
     await town.run(20_000)
-    for (const { main, gaps } of servers) expect(main.heard.length === 1 || gaps.includes(NEW)).toBe(true)
+    for (const { main, gaps } of servers) expect([main.heard, gaps]).toEqual([[['early']], []])
   })
 
   it.each(['leave', 'close'])('from an emitter rejects if %s() cuts the join short', async (end) => {
@@ -267,7 +265,7 @@ describe("A new server's first request", () => {
     expect(await town.settled(serve(cluster).of('/team').fetchSockets())).toEqual(['mate'])
   })
 
-  it('finds a server that has just joined the first one, and is not used up by a request during the start', async () => {
+  it('finds a server that has just joined the first one', async () => {
     const [first] = await running(1)
     const fresh = serve(make(9))
     expect(await fresh.main.fetchSockets()).toEqual(names(9))
@@ -282,52 +280,80 @@ describe("A new server's first request", () => {
     await town.settled(fresh.cluster.start())
     const [found, tookMs] = await timed(fresh.main.fetchSockets())
     expect(found).toEqual(names(0, 1, 2, 9))
-    expect(tookMs).toBeLessThan(DISCOVERY_MS / 4)
+    expect(tookMs).toBeLessThan(250)
   })
 
-  it('waits briefly for a worker, and no later one waits for that or a new worker', async () => {
+  it('waits for a worker only until that has reported its subscriptions', async () => {
     await running(0, 1)
     const fresh = serve(make(9))
     await town.settled(fresh.cluster.start())
     const [found, tookMs] = await timed(fresh.main.fetchSockets())
-    expect(found).toEqual(names(9))
-    expect(tookMs).toBeCloseTo(DISCOVERY_MS)
-    await town.settled(Promise.all([make(10).start(), fresh.cluster.waitFor(3)]))
+    expect([found, tookMs < 250]).toEqual([names(9), true])
     expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
   })
 
-  it.each([0, 1, 9, 10, 317])('does not fail beside a worker, with a timeout of %i ms', async (timeout) => {
+  it('is not the only one that finds a server that has only just joined', async () => {
+    const [first] = await running(2)
+    expect(await town.settled(first.main.fetchSockets())).toEqual(names(0, 1))
+    const found = first.cluster.waitFor(3).then(() => first.main.fetchSockets())
+    void serve(make(9)).cluster.start()
+    expect(await town.settled(found)).toEqual(names(0, 1, 9))
+  })
+
+  it('finds a server that `admit` has hidden until now', async () => {
+    const admit = ({ metadata }) => metadata.isReady === true
+    const [first, second] = await running(2, 0, { admit, metadata: { isReady: false } })
+    await town.settled(Promise.all([first, second].map(({ cluster }) => cluster.setMetadata({ isReady: true }))))
+    await town.run(1000)
+    expect(await town.settled(first.main.fetchSockets())).toEqual(names(0, 1))
+  })
+
+  /** The worker is listed, but its report never arrives. */
+  async function besideSilentWorker() {
     await running(0, 1)
-    const fresh = serve(make(9))
-    await town.settled(fresh.cluster.start())
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    const cluster = make(9)
+    await town.settled(cluster.start())
+    town.world.network.linkAll({ loss: 1 })
+    return serve(cluster)
+  }
+
+  it.each([0, 1, 9, 10, 317])('does not fail beside a silent worker, with a timeout of %i ms', async (timeout) => {
+    const fresh = await besideSilentWorker()
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const acks = vi.fn()
     void fresh.main.emitWithAck({ timeout }).then(acks)
-    await town.run(Math.max(0, timeout - 1))
-    await setImmediate()
+    await vi.advanceTimersByTimeAsync(Math.max(0, timeout - 1))
     expect(acks).toHaveBeenCalledWith(names(9))
-    expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
   })
 
   it('does not wait for a worker that has long been silent', async () => {
-    await running(0, 1)
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-    const fresh = serve(make(9))
-    await town.settled(fresh.cluster.start())
+    const fresh = await besideSilentWorker()
     vi.advanceTimersByTime(15_137)
     expect(await timed(fresh.main.fetchSockets())).toEqual([names(9), 0])
   })
 
-  it('does not fail because of a server that opens after it', async () => {
+  it.each([0, 1, 2, 3, 317])('does not fail because of a server that opens %i ms after it', async (afterMs) => {
     await running(0, 1)
     const late = make(8)
     await town.settled(late.start())
     const fresh = serve(make(9))
     await town.settled(fresh.cluster.start())
     const found = fresh.main.fetchSockets()
-    await town.run(317)
+    await town.run(afterMs)
     serve(late)
-    expect(await town.settled(found)).toEqual(names(9))
+    expect(await town.settled(found)).toContain(podName(9))
+  })
+
+  it('does not wait for a server that closes meanwhile', async () => {
+    const [other] = await running(1)
+    const found = other.of('/team').fetchSockets
+    const closing = serve(make(9))
+    await town.settled(closing.cluster.start())
+    await town.run(1000)
+    void closing.main.adapter.close()
+    const [[sockets], tookMs] = await timed(Promise.all([other.of('/new', ['own']).fetchSockets(), found()]))
+    expect([sockets, tookMs < 250]).toEqual([['own'], true])
   })
 
   it('waits in full for a server that has answered, but is slow to respond', async () => {
@@ -336,7 +362,7 @@ describe("A new server's first request", () => {
     const fresh = serve(make(9))
     await town.settled(fresh.cluster.start())
     const found = fresh.main.fetchSockets()
-    await town.run(2 * DISCOVERY_MS)
+    await town.run(2000)
     const [request] = receive.mock.calls
     receive.mockRestore()
     slow.main.adapter.receive(...request)
@@ -375,26 +401,30 @@ it('A member does not keep a closed server in memory', async () => {
   expect([cluster.state, ...servers.map((server) => server.deref())]).toEqual(['running', undefined, undefined])
 })
 
-it("An emitter warns once that it misses its own member's server", async () => {
-  const [{ cluster }] = await running(1)
-  await town.settled(createEmitter(cluster, { topic: 'other' }).emit('event'))
-  expect(warnings).toEqual([])
-  await town.settled(
-    Promise.all([createEmitter(cluster).disconnectSockets(true), createEmitter(cluster).emit('event')]),
-  )
-  expect(warnings).toMatchObject([{ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining("the server's io") }])
+it("An emitter rejects beside its own member's server, which it would miss", async () => {
+  const [own, other] = await running(2)
+  await town.settled(createEmitter(own.cluster, { topic: 'other' }).emit('event'))
+  const emitter = createEmitter(own.cluster)
+  for (const call of [() => emitter.disconnectSockets(true), () => emitter.emit('refused')]) {
+    const message = expect.stringContaining("the server's io")
+    await expect(call()).rejects.toMatchObject({ code: 'ROLLCALL_OPTIONS', message })
+  }
+  await own.main.adapter.close()
+  await town.settled(emitter.emit('sent'))
+  await town.run(1000)
+  expect(other.main.heard).toEqual([['sent']])
 })
 
 describe('Two servers on one Cluster', () => {
-  it('warn once if they share a topic', async () => {
-    const [{ cluster, errors }] = await running(1)
-    serve(cluster).of('/team')
-    serve(cluster)
-    expect(warnings).toMatchObject([{ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining('its own topic') }])
-    expect(errors).toEqual([])
+  it('cannot share a topic, and the first is unharmed', async () => {
+    const [first, other] = await running(2)
+    const refusal = expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining('own topic') })
+    expect(() => serve(first.cluster)).toThrow(refusal)
+    expect(await town.settled(other.main.fetchSockets())).toHaveLength(2)
+    expect([first.errors, warnings]).toEqual([[], []])
   })
 
-  it('do not warn if the first has closed, even while its request is open', async () => {
+  it('can if the first has closed, even while its request is open', async () => {
     const [first] = await running(2)
     createEmitter(first.cluster)
     const found = first.main.fetchSockets()
