@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { arrayOf, type Check, flag, nearest, number, objectOf, oneOf, optional, printed, problemsOf, required } from '../src/checks.ts'
+import { arrayOf, type Check, flag, nearest, number, objectOf, oneOf, optional, printed, problemList, problemsOf, required } from '../src/checks.ts'
 
 const SCALE = number({ whole: true, atLeast: 1, atMost: 9 })
 const BOX = objectOf({ width: required(SCALE), height: required(SCALE), lid: optional(flag) })
@@ -91,4 +91,9 @@ describe('A value in a message', () => {
     expect(printed('x'.repeat(118))).toBe(`"${'x'.repeat(118)}"`)
     expect(printed('x'.repeat(119))).toBe(`"${'x'.repeat(116)}...`)
   })
+})
+
+it('A list of problems counts all, and shows only the first', () => {
+  const message = problemList('it has', problemsOf(Array(100_000).fill(0), arrayOf(SCALE, 'scales')))
+  expect(message).toMatch(/^it has 100000 problems:\n {2}\[0\] must[^]*\[49\] must.*\n {2}and 99950 more$/)
 })

@@ -131,6 +131,16 @@ it.each([
   expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), alerts)
 })
 
+it('a held lease fires nothing if only voters that do not compete are scraped', async () => {
+  await using sim = new Simulation({ seed: 1, members: 4, warm: true })
+  await sim.run(100)
+  const voters = ['m0', 'm1', 'm2']
+  for (const name of sim.hosts) sim.cluster(name).lease('job', { voters, candidate: name === 'm3' })
+  await sim.run(20_000)
+  const series = steady(page(voters.map((name) => sim.cluster(name))))
+  expectAlerts(series, [], { ...FIRING, expr: 'ALERTS{alertstate="firing",alertname="LeaseVacant"}' })
+})
+
 function deployment() {
   const sim = new Simulation({
     seed: 1,

@@ -66,6 +66,6 @@ describe('localhost with both families', () => {
     const { port } = await started('only', { host })
     const [members, check] = await Promise.all(['members', 'check'].map((name) => rollcall(name, `${seed}:${port}`)))
     expect(members).toEqual({ stdout: expect.stringContaining('only'), stderr: '' })
-    expect(check.stdout).toContain('received the full list of 1 member')
+    expect(check.stdout).toContain('received a list of 1 member')
   })
 })

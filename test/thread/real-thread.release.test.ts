@@ -237,3 +237,13 @@ it('A pipe keeps its order, shares shared memory and leaves pools behind', async
   const [first, [buffer, bytes], last] = received as [number, [SharedArrayBuffer, Uint8Array], number]
   expect([first, new Int32Array(buffer)[0], last, bytes.buffer.byteLength]).toEqual([1, 2, 3, 3])
 })
+
+it('The thread starts beside a quoted value in NODE_OPTIONS', async () => {
+  const program = `import { Cluster } from 'rollcall'
+    const cluster = new Cluster(${JSON.stringify({ ...LOCAL, thread: true })})
+    console.log((await cluster.start()).size)
+    await cluster.close()`
+  const env = { ...process.env, NODE_OPTIONS: '--dns-result-order="ipv4first"' }
+  const child = spawn(process.execPath, ['--input-type=module', '--eval', program], { cwd: ROOT, env })
+  expect(await Promise.all([text(child.stdout), text(child.stderr)])).toEqual(['1\n', ''])
+})

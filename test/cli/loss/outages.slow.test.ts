@@ -137,22 +137,22 @@ describe('check', () => {
   it('names a split of over an hour only if it has a seed on each side', async () => {
     await using operator = await Operator.beside({ state: 'split' })
     await operator.sim.run(3_670_000)
-    expect((await operator.run(['check'])).text).toContain('the full list of 2 members')
+    expect((await operator.run(['check'])).text).toContain('a list of 2 members good')
     expect((await operator.run(['check'], [SEED, THIRD])).text).toContain(SPLIT)
     for (const command of ['members', 'history']) expect((await operator.run([command])).text).toContain(SPLIT)
   })
 
-  it('calls the list full if the port of a removed member is closed', async () => {
+  it('has no doubt of the list if the port of a removed member is closed', async () => {
     await using operator = await Operator.beside({ state: 'crashed' })
     const { text, tookMs } = await operator.run(['check'])
-    expect(text).toContain('good list: received the full list of 2 members good')
+    expect(text).toContain('good list: received a list of 2 members good')
     expect(tookMs).toBeLessThan(200)
   })
 
   it.each([
     ['is gone', { state: 'vanished' }],
     ['is too far away', { state: 'split', roundTripsMs: { [THIRD]: 470 } }],
-  ])('does not call the list full, nor wait long, if the host of a removed member %s', async (_, setting) => {
+  ])('names a removed member, and does not wait long, if its host %s', async (_, setting) => {
     await using operator = await Operator.beside(setting)
     const { text, status, tookMs } = await operator.run(['check'])
     expect(text).toContain(`good list: received a list of 2 members; no reply from ${THIRD}, which`)
@@ -180,34 +180,34 @@ describe('check', () => {
     expect(status).toBe('passed')
   })
 
-  it('does not call the list full if a seed replied too late to be compared', async () => {
+  it('names a seed that replied too late to be compared', async () => {
     await using operator = await Operator.beside({ state: 'split' })
     const { text, status } = await operator.run(['check'], [SEED], (_, __, elapsedMs) => elapsedMs < 1630)
     expect(status).toBe('passed')
     expect(text).toContain(`received a list of 2 members; ${SEED} replied too late to be checked for a split`)
   })
 
-  it('calls the list full if a seed is late at only one of its addresses', async () => {
+  it('has no doubt of the list if a seed is late at only one of its addresses', async () => {
     await using operator = await Operator.beside()
     const { sim } = operator
     const upAtMs = sim.now + 1930
     const isUp = () => sim.now > upAtMs
     operator.overrides = ({ bind }) => ({ bind: balanced(bind, () => hostOf(sim, SEED), isUp) })
-    expect((await operator.run(['check', BALANCER], [SEED])).text).toContain('the full list of 3 members')
+    expect((await operator.run(['check', BALANCER], [SEED])).text).toContain('a list of 3 members good')
   })
 
-  it('calls the list full if each lookup of its seed finds other members', async () => {
+  it('has no doubt of the list if each lookup of its seed finds other members', async () => {
     await using operator = await Operator.beside()
     const next = inTurn(operator.sim)
     operator.overrides = () => ({ resolve: async (host) => [host === 'gossip.example' ? next() : host] })
-    expect((await operator.run(['check', 'gossip.example'], [])).text).toContain('the full list of 3 members')
+    expect((await operator.run(['check', 'gossip.example'], [])).text).toContain('a list of 3 members good')
   })
 
-  it('calls the list full if a load balancer sends each socket to another member', async () => {
+  it('has no doubt of the list if a load balancer sends each socket to another member', async () => {
     await using operator = await Operator.beside()
     const next = inTurn(operator.sim)
     operator.overrides = ({ bind }) => ({ bind: balanced(bind, next) })
-    expect((await operator.run(['check', BALANCER], [])).text).toContain('the full list of 3 members')
+    expect((await operator.run(['check', BALANCER], [])).text).toContain('a list of 3 members good')
   })
 
   it('does not fail a seed because only the other side of a split is there to ask', async () => {

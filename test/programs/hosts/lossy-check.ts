@@ -117,7 +117,9 @@ async function checkSplit(spaces: Namespaces): Promise<void> {
   const misses = results.filter(({ output }) => !/^The cluster is split.*\n {2}2 members.*\n {2}1 member/.test(output))
   console.log(`  the split was named in ${RUNS - misses.length} of ${RUNS} runs`)
   assert.ok(misses.length <= MOST_MISSES, outputsOf(misses))
-  const wrong = results.filter(({ passed, output }) => !passed || output.includes('the full list'))
+  const wrong = results.filter(
+    ({ passed, output }) => !passed || !/is split|may\s+be\s+split|no\s+reply|too\s+late/.test(output),
+  )
   assert.equal(wrong.length, 0, outputsOf(wrong))
 }
 

@@ -157,7 +157,7 @@ async function check() {
   const checked = shell(
     `ROLLCALL_CLUSTER=hello ROLLCALL_KEY=${key} node_modules/.bin/rollcall check srv:hello-gossip.service.consul`,
   )
-  assert.match(checked, /received the full list of 6 members/)
+  assert.match(checked, /received a list of 6 members/)
   shell('nomad job scale -detach hello 3')
   await whole('scaled to 3', 3)
   project.write('hello.nomad', text('hello.nomad').replace('env {', 'env {\nRELEASE = "2"'))

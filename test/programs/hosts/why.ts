@@ -137,7 +137,10 @@ async function playHistory(stage: Stage): Promise<void> {
     for (const name of side) stage.drop(name, `ip saddr { ${sides[1 - index]!.map(addressOf).join()} }`)
   }
   for (const side of sides) await listing(side.length, side)
-  assert.match(await stage.rollcall('keys'), /^The cluster is split.*\n {2}4 members.*\n {2}2 members/)
+  await assert.rejects(stage.rollcall('keys'), {
+    code: 3,
+    stdout: /^The cluster is split.*\n {2}4 members.*\n {2}2 members/,
+  })
   assert.equal(JSON.parse(await stage.rollcall('members', '--json')).sides?.length, 2)
   for (const name of FLEET) stage.spaces.rules(name, ['delete table inet faults'])
   await listing(FLEET.length, FLEET)
