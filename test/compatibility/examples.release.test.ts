@@ -50,9 +50,12 @@ const PROGRAMS = {
   'guide/configurations.js': /^$/,
   'guide/counter-test.mjs': /before: [^]*apart: [^]*healed: .*the job is on m\d\n/,
   'guide/deadline.mjs': /^$/,
+  'guide/durable.js': /after the power loss: saved/,
   'guide/errors.js': /hungAfterMs[^]*ROLLCALL_NO_MEMBER/,
   'guide/fast-check.js': /pass 1\n/,
+  'guide/fault-calls.js': /3 of 3 hosts run\nm0 reaches m1: false/,
   'guide/faults.js': /^m0 removes m2 \(failed\)\nm0 removes m3 \(left\)\n$/,
+  'guide/features.js': /1 entry, 2 copies, 1 candidate\nowner: \w+ oldest: worker/,
   'guide/follow.js': /(?:join m[12]\n){2}leave m2 failed\n/,
   'guide/hello-test.mjs': /pass 1\n/,
   'guide/http.js': /hello from m1\nTimeoutError/,
@@ -66,18 +69,22 @@ const PROGRAMS = {
   'guide/partition-events.js': /m0 removes m2 \(failed\)[^]*m0 adds m2/,
   'guide/partition-service.js': /before: \[ 'm\d' \]\nleaders while split: \[ 'm[01]', 'm[234]' \]/,
   'guide/partition.js': /after the split:\n  m0 lists m0 m1\n[^]*after the heal:\n(?:  m\d lists m0 m1 m2 m3 m4\n){5}/,
+  'guide/peers.js': /^1 connection\n$/,
   'guide/play.js': /ok: true[^]*m1 was detected/,
   'guide/pool-peers.js': /^price-1: 20 calls, 0 failures, healthy\nprice-2: .* set aside for Error: status 500\n$/,
   'guide/prometheus.js': /alive: 1\nrollcall_members\{.*cluster="shop"/,
   'guide/property.mjs': new RegExp(`${RUNS} runs passed`),
+  'guide/refresh.js': /the settings are new/,
   'guide/request.js': /api sent \{ drain: true \}[^]*the reply is \{ jobs: 3 \}/,
   'guide/rollback-test.mjs': /pass 1\n/,
+  'guide/rotation.js': /1 key, encryption mode: require/,
   'guide/seeds.js': /c lists [abc], [abc], [abc]/,
   'guide/server-test.mjs': /^10 runs/,
   'guide/service.js': /owners of one key: 1\nduring a partition: 2/,
   'guide/settled.js': /\d joined, 0 left\norders is on [a-d]\n$/,
   'guide/sharded-store-test.mjs': /pass 2\n/,
   'guide/shutdown-test.mjs': /^$/,
+  'guide/subscriptions.js': /saved order-1\n0 entries after a crash of a peer/,
   'guide/thread.js': /threaded is busy/,
   'guide/typed-reply.js': /^3 jobs\n$/,
   'guide/without-clocks.mjs': /^$/,
@@ -204,6 +211,15 @@ describe(`Against this build, the examples of ${LAST_RELEASE}`, LIMIT, () => {
     const { SEEDS } = await seeded()
     const voters = ['a', 'b', 'c'].map((name) => startExample(project, `guide/singleton.js ${name} 0 ${SEEDS}`))
     await expect(Promise.race(voters.map((voter) => voter.prints('runs a batch')))).resolves.toBeUndefined()
+  })
+
+  it('stop a job that publishes', async () => {
+    const { SEEDS } = await seeded()
+    const voters = ['a', 'b', 'c'].map((name) =>
+      startExample(project, `../../examples/guide/publishing-job.mjs ${name} 0 ${SEEDS}`),
+    )
+    await Promise.race(voters.map((voter) => voter.prints('finished')))
+    expect(await Promise.all(voters.map((voter) => voter.stop()))).toEqual([0, 0, 0])
   })
 
   it('run the tutorial', async () => {

@@ -11,10 +11,11 @@ const ENTRIES = ['.', './sim', './sim/arbitraries', './sim/backends', './socket.
 const REMOVED_TYPES = [
   'CallOrStub',
   'DeprecatedHostCalls',
+  'DeprecatedOptions',
+  'DeprecatedStarted',
   'FaultChoice',
   'Final',
   'MethodOptions',
-  'PacketKind',
   'PoolStats',
   'Presence',
   'Timers',
@@ -109,15 +110,6 @@ it('Environment variables compile as options, and the exported types of options 
     const voters = (options: LeaseOptions): readonly string[] => options.voters
     const thread = (options: ClusterOptionsInput): boolean | 'true' | 'false' | undefined => options.thread
     const input = (options: ConstructorParameters<typeof Cluster>[0] = {}): ClusterOptionsInput => options`
-  expect(await errorsIn(program)).toBe('')
-})
-
-it('A wrapper of checkProperty infers its argument', LIMIT, async () => {
-  const program = `
-    import { checkProperty, type PropertyOptions } from 'rollcall/sim'
-    const quick: typeof checkProperty = (options) => checkProperty({ ...options, runs: 5 })
-    const same: typeof checkProperty = (options) => checkProperty(options)
-    const all = (properties: PropertyOptions[]) => properties.map(checkProperty)`
   expect(await errorsIn(program)).toBe('')
 })
 

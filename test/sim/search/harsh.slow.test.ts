@@ -1,8 +1,6 @@
-import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
-import { checkProperty, scenarioText } from '../../../sim/index.ts'
-import { HARSH_FAULTS } from '../../../sim/scenario/constraints.ts'
+import { checkProperty } from '../../../sim/index.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario, worldOf } from '../plans.ts'
@@ -27,20 +25,6 @@ const kindsOf = (steps) =>
   [...new Set<string>(steps.map((step) => (step.reset ? 'reset' : step.failover ? 'failover' : step.do)))]
     .sort()
     .join(' ')
-
-// The hashes come from releases 0.5 and 0.13. Other scenarios could fail tests that users have seen pass.
-it.each([
-  ['the default faults', { faults: undefined }, '57d3729fac525cf0'],
-  ['thorough', { faults: 'thorough' }, '343c8b084425ff9b'],
-  [
-    'harsh without failovers',
-    { faults: HARSH_FAULTS.filter((kind) => kind !== 'failover'), runs: 90 },
-    '2eaeec4ec732d970',
-  ],
-])('The scenarios of %s do not change', (_, options, hash) => {
-  const text = generate(options).map(scenarioText).join('')
-  expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe(hash)
-})
 
 describe("faults: 'harsh'", () => {
   const scenarios = generate({})

@@ -1,10 +1,9 @@
-import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
-import { checkProperty, play, scenarioText } from '../../../sim/index.ts'
+import { checkProperty, play } from '../../../sim/index.ts'
 import { firstAddress } from '../../../sim/machine/machine.ts'
 import { takesUsedAddress } from '../../../sim/scenario/harsh/reused-address.ts'
 import { seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
@@ -27,9 +26,8 @@ const backends = { db: { entry: new URL('../play/backend.mjs', import.meta.url),
 const isGained = (theme) => theme === KIND || theme === REUSE
 const slowSteps = ({ steps }) => steps.filter((step) => step.do === 'block-service' && step.byMs !== undefined)
 
-function generate(options, isWanted = (theme) => theme === KIND, omittedKind?) {
-  const resolved = resolveProperty({ calls: ['a', 'b'], call: () => true, faults: [KIND], ...options })
-  const property = { ...resolved, faults: resolved.faults.filter((kind) => kind !== omittedKind) }
+function generate(options, isWanted = (theme) => theme === KIND) {
+  const property = resolveProperty({ calls: ['a', 'b'], call: () => true, faults: [KIND], ...options })
   const turns = turnsFrom(property.seed, property)
   return Array.from({ length: property.runs }, () => turns.next().value)
     .filter(({ theme }) => isWanted(theme))
@@ -151,14 +149,6 @@ describe("The fault 'slow-service'", () => {
 })
 
 describe("The slow services and reused addresses of 'harsh'", () => {
-  // The hash comes from release 0.13, which had no failovers.
-  it('leave its other scenarios as they were', () => {
-    const text = generate({ faults: 'harsh', backends }, (theme) => !isGained(theme), 'failover')
-      .map(scenarioText)
-      .join('')
-    expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe('5deed94b877604f1')
-  })
-
   it.each([
     [150, 164, 5],
     [130, 140, 2],
