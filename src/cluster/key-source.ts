@@ -3,7 +3,7 @@ import { messageOf } from '../errors.ts'
 import { keyList } from '../input/keys.ts'
 import { isBytes, isError } from '../input/realm.ts'
 import { decodeText } from '../input/text.ts'
-import type { RingKey } from '../wire/key-ring.ts'
+import type { RingKey } from '../wire/cipher.ts'
 import { type KeySource, keysOf } from './keys.ts'
 
 export interface FailedRead {

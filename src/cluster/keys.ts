@@ -3,7 +3,9 @@ import { printed } from '../checks.ts'
 import { RollcallError } from '../errors.ts'
 import { fixedWord } from '../input/text.ts'
 import type { Surroundings } from '../surroundings.ts'
-import { type KeyInput, KeyRing, readKey, type RingKey, type Sealing, SEALINGS } from '../wire/key-ring.ts'
+import type { RingKey } from '../wire/cipher.ts'
+import { KeyRing, type Sealing, SEALINGS } from '../wire/key-ring.ts'
+import { type KeyInput, readKey } from '../wire/read-key.ts'
 import { KEY_LIMIT } from '../wire/limits.ts'
 
 /**

@@ -11,6 +11,8 @@ const INI_COMMENT = /^[ \t\ufeff]*;.*/gm
 const COMMENT_START = /^\s*(?:#|;|\/\/)/
 /** The name is shorter than a key, whose padding is also an equals sign. */
 const ASSIGNMENT = /^[ \t\ufeff]*(?:export +)?[A-Z_][A-Z\d_]{0,31}=(?=["']?[\w+/-]{43})/gm
+// oxlint-disable-next-line no-control-regex -- the zero bytes are what it looks for
+const UNMARKED_UTF16 = /^(?:[\t-~]\0)+$|^(?:\0[\t-~])+$/
 
 /** Anything larger is the wrong file, and is refused without being parsed. */
 export const KEY_FILE_LIMIT_BYTES: number = 1024 * 1024
@@ -61,12 +63,17 @@ export function isBlank(value: unknown): boolean {
 
 /**
  * Whether a file holds comments and nothing else. Random bytes can begin with a comment sign, and so can a
- * passphrase, but the former are not text and the latter has no line break, and no byte order mark or UTF-16.
+ * passphrase, but the former are not text and the latter has no line break and no byte order mark.
  */
 export function isOnlyComments(bytes: Uint8Array): boolean {
   const text = readableText(bytes) ?? ''
-  const isFile = /[\r\n]/.test(text) || (/\s/.test(text) && (bytes.includes(0) || (bytes[0] ?? 0) >= 0xef))
+  const isFile = /[\r\n]/.test(text) || (/\s/.test(text) && (bytes[0] ?? 0) >= 0xef)
   return COMMENT_START.test(text) && isFile && splitKeys(text).length === 0
+}
+
+/** Whether the bytes begin as ASCII does in UTF-16 without a byte order mark. 32 such bytes must not pass for a raw key. */
+export function isUnmarkedUtf16(bytes: Uint8Array): boolean {
+  return UNMARKED_UTF16.test(String.fromCharCode(...bytes.subarray(0, 32)))
 }
 
 /** Whether a raw key is text rather than random. One repeated byte does not count: that is the customary key of tests. */
@@ -77,7 +84,7 @@ export function isTextKey(key: unknown): boolean {
 /** Most random bytes are valid UTF-16, so in that encoding only ASCII counts as text. */
 function readableText(bytes: Uint8Array): string | undefined {
   const text = decodeText(bytes)
-  const isUtf16 = bytes.includes(0) || (bytes[0] ?? 0) >= 0xfe
+  const isUtf16 = (bytes[0] ?? 0) >= 0xfe
   return (isUtf16 ? /^[\t\n\r -~]+$/ : /^(?:[\t\n\r]|[^\p{Cc}\ufffd])+$/u).test(text) ? text : undefined
 }
 

@@ -3,7 +3,7 @@ import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import type { RollcallError } from '../../src/errors.ts'
 import type { Incarnation, Instance, Message } from '../../src/protocol/types.ts'
-import { RingKey } from '../../src/wire/key-ring.ts'
+import { RingKey } from '../../src/wire/cipher.ts'
 import { claim, NO_DIGEST, nonce, sequence } from '../protocol/support.ts'
 import { addressOf, claimOf, Town } from './virtual-clusters.ts'
 

@@ -3,7 +3,8 @@ import { printed } from '../../src/checks.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { RollcallError } from '../../src/errors.ts'
 import { type Profile, PROFILES, profileSettings, SETTING_NAMES, SETTING_RULES, type Settings } from '../../src/protocol/settings/settings.ts'
-import { RingKey, SEALINGS } from '../../src/wire/key-ring.ts'
+import { RingKey } from '../../src/wire/cipher.ts'
+import { SEALINGS } from '../../src/wire/key-ring.ts'
 
 /** The lines of the refusal, without its headline. Fails where nothing is refused. */
 function problemsOf(written: unknown): readonly string[] {

@@ -16,17 +16,19 @@ describe('Keys', () => {
     `export ROLLCALL_KEY="${base64} ${hex}"\n`,
     `["${base64}","${hex}"]`,
   ])('are read in order from %j, in every encoding', (content) => {
-    for (const text of [content, `\ufeff${content}`]) {
-      for (const file of [
-        text,
-        Buffer.from(text),
-        Buffer.from(text, 'utf16le'),
-        Buffer.from(text, 'utf16le').swap16(),
-      ]) {
-        for (const keys of [file, [file, '']]) expect(fingerprintsOf(keys)).toEqual(fingerprintsOf([first, second]))
-      }
-    }
+    const marked = `\ufeff${content}`
+    const utf16 = [Buffer.from(marked, 'utf16le'), Buffer.from(marked, 'utf16le').swap16()]
+    for (const file of [content, marked, Buffer.from(content), Buffer.from(marked), ...utf16])
+      for (const keys of [file, [file, '']]) expect(fingerprintsOf(keys)).toEqual(fingerprintsOf([first, second]))
   })
+
+  it.each([`${base64}\r\n`, `# prod\n${hex}`, '# key goes here\n', hex.slice(0, 16)])(
+    'are refused in UTF-16 without a byte order mark, even if that has 32 bytes: %j',
+    (text) => {
+      for (const keys of [Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()])
+        expect(() => new Cluster({ keys })).toThrow('UTF-16 without a byte order mark')
+    },
+  )
 
   it.each([
     Buffer.from('# paste the cluster key in here\n'),

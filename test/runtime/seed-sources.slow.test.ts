@@ -146,9 +146,7 @@ describe('Saved peers', () => {
       peers: [{ address: { host: 'fd00::1', port: 1 }, seenAtMs: 5 }],
     })
     for (let length = 1; length < text.length; length++)
-      expect(parsePeers('shop', text.slice(0, length))).toEqual({
-        peers: length > text.indexOf('}') ? parsePeers('shop', text).peers : [],
-        problem: 'is damaged',
-      })
+      for (const padding of ['', '\0'.repeat(9)])
+        expect(parsePeers('shop', text.slice(0, length) + padding)).toEqual({ peers: [], problem: 'is damaged' })
   })
 })

@@ -3,7 +3,6 @@ import { isObject, printed } from '../../checks.ts'
 import { type Address, addressText } from '../../protocol/types.ts'
 import { parseBlock } from '../allow-list.ts'
 import { parseSeed } from '../seeds.ts'
-import { parseJson, salvage } from './salvage.ts'
 
 const TYPE = 'rollcall-peers'
 const FORMAT = 1
@@ -38,9 +37,8 @@ export function parsePeers(cluster: string, contents: string): FileContents {
   // This also removes a byte order mark.
   const text = contents.trim()
   if (text === '') return { peers: [] }
-  if (isCutInHeader(text)) return { peers: [], problem: 'is damaged' }
-  const parsed = parseJson(text)
-  const json = parsed ?? salvage(text)
+  const json = parseJson(text)
+  if (json === undefined && beginsWithHeader(text)) return { peers: [], problem: 'is damaged' }
   if (!isObject(json) || json['type'] !== TYPE) return foreign('is not a file of saved peers')
   const { format, cluster: owner, peers: entries } = json
   if (typeof format === 'number' && format > FORMAT) return foreign(`has format ${format}, which needs a later release`)
@@ -48,7 +46,7 @@ export function parsePeers(cluster: string, contents: string): FileContents {
   if (!Array.isArray(entries)) return { peers: [], problem: 'is damaged' }
   const valid = entries.flatMap((entry: unknown) => peerOf(entry) ?? [])
   const peers = valid.slice(0, SAVED_PEERS_LIMIT)
-  if (parsed === undefined || format !== FORMAT || owner !== cluster) return { peers, problem: 'is damaged' }
+  if (format !== FORMAT || owner !== cluster) return { peers, problem: 'is damaged' }
   if (valid.length === entries.length) return { peers }
   const damaged: unknown = entries.find((entry) => peerOf(entry) === undefined)
   return { peers, problem: `has damaged entries, such as ${printed(damaged)}` }
@@ -58,9 +56,17 @@ function foreign(problem: string): FileContents {
   return { peers: [], problem, isForeign: true }
 }
 
-/** Whether truncation or zero-filled blocks have left no more than the start of such a file. */
-function isCutInHeader(text: string): boolean {
-  return HEADER.startsWith(text.replaceAll(/[\s\0]/g, ''))
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** Also true if truncation or zero-filled blocks have left only a part of the header. */
+function beginsWithHeader(text: string): boolean {
+  return HEADER.startsWith(text.replaceAll(/[\s\0]/g, '').slice(0, HEADER.length))
 }
 
 function peerOf(entry: unknown): SavedPeer | undefined {

@@ -4,7 +4,7 @@
  */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { Nonces, open, seal } from '../../../../src/wire/key-ring.ts'
+import { Nonces, open, seal } from '../../../../src/wire/cipher.ts'
 import { HEADER_BYTES, PLAIN_LIMIT } from '../../../../src/wire/limits.ts'
 import type { Bus, Peers } from './bus.ts'
 
