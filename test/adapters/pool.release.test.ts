@@ -179,7 +179,7 @@ describe.skipIf(process.platform === 'win32').each([
     const { createPool, getPrice } = installed(`./pool-${client}.mjs`)
     await using pool = createPool(caller)
     for (let call = 0; call < 10; call++) expect(await getPrice(pool, 'tea')).toBe('7')
-    expect(caller.stats().pools.setAside).toBe(1)
+    expect(caller.stats().poolsByName[''].setAside).toBe(1)
   })
 
   it('cancels its call when the client leaves', async () => {
@@ -315,7 +315,7 @@ describe('A body that stalls', () => {
     const { caller, pool } = await poolOf((_request, response) => response.write('first'))
     const call = (url, { signal }) => fetch(url, { signal }).then((reply) => reply.text())
     await expect(pool.run(call, { timeoutMs })).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
-    expect(caller.stats().pools.failures).toBe(1)
+    expect(caller.stats().poolsByName[''].failures).toBe(1)
   })
 
   it("escapes the timeout and the caller's signal if it is read after the call", async () => {
@@ -331,7 +331,7 @@ describe('A body that stalls', () => {
     expect(await Promise.race([body, sleep(2.5 * timeoutMs, 'pending')])).toBe('pending')
     finish()
     expect(await body).toBe('first, last')
-    expect(caller.stats().pools.failures).toBe(0)
+    expect(caller.stats().poolsByName[''].failures).toBe(0)
   })
 })
 

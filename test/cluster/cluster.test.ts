@@ -10,8 +10,7 @@ import { addressText, INCARNATION_LIMIT, type Message } from '../../src/protocol
 import { WireCodec } from '../../src/wire/codec.ts'
 import { claim, CODEC, NO_DIGEST, nonce, update } from '../protocol/support.ts'
 import { deferred, FakeSurroundings, outcome, settle, systemError, watchedSignal } from './fakes.ts'
-import { withFeatures } from './virtual-clusters.ts'
-import { Town } from './virtual-clusters.ts'
+import { Town, withFeatures } from './virtual-clusters.ts'
 
 const [K1, K2] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64')) as [string, string]
 

@@ -38,8 +38,9 @@ export function poolContract(driver: ContractDriver): void {
       expect([await run(), await run(), await run(), await run()]).toEqual(['c', 'c', 'c', 'c'])
       expect(contexts.toSorted()).toEqual([...Array(5).fill('caller'), 'open undefined', 'open undefined'])
       expect(await world.settle(warning)).toMatchObject({ cause: { code: 'ROLLCALL_TIMEOUT' } })
-      expect(caller.stats().pools).toEqual({ calls: 4, failures: 1, retries: 1, setAside: 1 })
-      expect(caller.stats().poolsByName).toEqual({ price: { ...caller.stats().pools, rejected: 0, peers: 2 } })
+      expect(caller.stats().poolsByName).toEqual({
+        price: { calls: 4, failures: 1, retries: 1, setAside: 1, rejected: 0, peers: 2 },
+      })
       expect(pool.peers()).toMatchObject([
         { member: { name: 'b' }, calls: 1, failures: 1, setAside: { cause: { code: 'ROLLCALL_TIMEOUT' } } },
         { member: { name: 'c' }, calls: 4, failures: 0, setAside: undefined },

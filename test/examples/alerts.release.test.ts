@@ -266,7 +266,7 @@ it('a peer that is set aside just before its pool falls idle fires nothing', asy
     isBusy: (second) => second < 311,
   })
   await expectAlertsOfRun(sim, 30, [], 900)
-  expect(sim.cluster('front').stats().pools.setAside).toBe(1)
+  expect(sim.cluster('front').stats().poolsByName.price.setAside).toBe(1)
 })
 
 it.each([30, 60])('a rollout of workers that is scraped every %i s fires nothing', async (scrapeSeconds) => {
@@ -280,5 +280,5 @@ it.each([30, 60])('a rollout of workers that is scraped every %i s fires nothing
     sim.at(1000 * startOf(index) + 27_000, () => sim.leave(podName(index)))
   }
   await expectAlertsOfRun(sim, scrapeSeconds, [])
-  expect(sim.cluster('front').stats().pools.failures).toBeGreaterThan(8)
+  expect(sim.cluster('front').stats().poolsByName.price.failures).toBeGreaterThan(8)
 })

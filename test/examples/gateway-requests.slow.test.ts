@@ -75,7 +75,7 @@ async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
       connection.socket.on('data', (part) => (connection.reply += part)).write(bytes)
       return connection
     })
-  const failures = () => sim.cluster('gateway').stats().pools.failures
+  const failures = () => Object.values(sim.cluster('gateway').stats().poolsByName)[0].failures
   return {
     sim,
     received,

@@ -73,7 +73,7 @@ async function expectNoBlameFor404(server) {
   scene.answer = (response) => response.writeHead(404).end()
   for (let count = 0; count < 5; count++) expect(await scene.request()).toBeLessThan(500)
   expect(scene.received).toBe(5 * server.roles.length)
-  expect(scene.sim.cluster('server').stats().pools).toMatchObject({ failures: 0, setAside: 0 })
+  expect(Object.values(scene.sim.cluster('server').stats().poolsByName)[0]).toMatchObject({ failures: 0, setAside: 0 })
 }
 
 it("The README's call blames no peer for a 404", async () => {

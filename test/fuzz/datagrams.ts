@@ -7,6 +7,7 @@
  */
 import { KINDS } from '../../src/layers/index.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
+import { BASE_FEATURES } from '../../src/protocol/layer.ts'
 import type { Address, Life, MessageKind, Packet } from '../../src/protocol/types.ts'
 import { putUint16, writeId } from '../../src/wire/bytes.ts'
 import { writeChecksum, writeHeader } from '../../src/wire/header.ts'
@@ -200,7 +201,11 @@ export class Datagrams {
     this.#either(() => (isShown ? this.#metadata() : this.#byte(0xc0)))
     this.#either(() => (state === 1 ? this.#accuser() : this.#byte(0xc0)))
     const known = this.#at - start - 4
-    if (dice.once(4)) {
+    if (isShown && !dice.once(4)) {
+      this.#byte(0x92)
+      this.#either(() => this.#number(dice.of([0, 1, 1000])))
+      this.#either(() => this.#number(BASE_FEATURES))
+    } else if (dice.once(4)) {
       this.#byte(0x91)
       this.#either(() => this.#number(dice.of([1, 1000, life.incarnation])))
     } else if (dice.once(8)) for (let each = dice.below(90); each > 0; each--) this.#byte(dice.below(256))

@@ -5,8 +5,8 @@
 import { describe, expect, it } from 'vitest'
 import { DatagramCodec, Simulation, type Stranger } from '../../sim/index.ts'
 import { COMPARED_PER_SECOND } from '../../src/layers/broadcast/broadcasts.ts'
-import { REMEMBERED_LIMIT } from '../../src/layers/direct/legacy/remembered.ts'
-import { REPEATED_PER_SECOND, SPEAKERS_LIMIT } from '../../src/layers/broadcast/speakers.ts'
+import { RANGES_PULLED } from '../../src/layers/broadcast/digests.ts'
+import { SPEAKERS_LIMIT } from '../../src/layers/broadcast/speakers.ts'
 import { IS_FULL } from '../full.ts'
 
 const CODEC = new DatagramCodec()
@@ -14,6 +14,7 @@ const CODEC = new DatagramCodec()
 const NOTHING = Uint8Array.of(0xc0)
 /** Short broadcasts that fit a datagram. */
 const ITEMS = 40
+const PULL = { credit: 1, pauseMs: 0, wanted: [] }
 
 type Said = Parameters<DatagramCodec['encode']>[0]['message']
 type Item = Extract<Said, { kind: 'broadcast' }>['items'][number]
@@ -36,6 +37,11 @@ async function talking(members: number): Promise<{ readonly sim: Simulation; rea
 function say(sim: Simulation, stranger: Stranger, to: string, as: string, message: Said): void {
   const { name, instance, incarnation } = sim.cluster(as).self
   stranger.send(to, CODEC.encode({ sender: { name, instance, incarnation }, message }))
+}
+
+/** A member's answer would go to its listed address. */
+function sayAsOutsider(stranger: Stranger, to: string, message: Said): void {
+  stranger.send(to, CODEC.encode({ sender: { name: 'x', instance: 'e'.repeat(16), incarnation: 1 }, message }))
 }
 
 function broadcasts(sim: Simulation, stranger: Stranger, to: string, items: readonly Item[]): void {
@@ -162,68 +168,18 @@ describe.runIf(IS_FULL)('M3 Who makes up lives that broadcast', () => {
   })
 })
 
-describe.runIf(IS_FULL)('M4 Who says much to a member', () => {
-  it('does not have it forget which questions of others it has heard', async () => {
-    const { sim, heard, stranger } = await talking(12)
-    void sim.cluster('m1').ask('m0', 'pay', { timeoutMs: 5000 }).catch(() => {})
-    for (let number = 0; number < 2 * REMEMBERED_LIMIT; number++) {
-      say(sim, stranger, 'm0', `m${2 + (number % 10)}`, { kind: 'message', number, targetInstance: sim.cluster('m0').self.instance, asks: false, data: NOTHING })
-      if (number % 10 === 0) await sim.run(1)
-    }
-    await sim.run(5000)
-    expect(heard).toEqual(['m0 hears "pay"'])
-  })
-})
-
-describe('M4 Who repeats questions of a member', () => {
-  it.each(['to one', 'to all'])('does not have it flooded with answers: questions %s', async (which) => {
-    const { sim, stranger } = await talking(6)
-    const instances = ['m0', 'm1'].map((name) => sim.cluster(name).self.instance) as [string, string]
-    sim.cluster('m0').on('message', ({ reply }) => reply('x'.repeat(890)))
-    const tape = stranger.record({ from: ['m0'], to: ['m1'] })
-    const items = count(ITEMS, (index): Item => ({ name: 'm1', instance: instances[1], number: index + 1, ageMs: 0, asks: true, data: NOTHING }))
-    const repeated: Said = which === 'to one'
-      ? { kind: 'message', number: 1, targetInstance: instances[0], asks: true, data: NOTHING }
-      : { kind: 'broadcast', targetInstance: instances[0], items, hasMore: false }
-    for (let round = 0; round < 1000; round++) {
-      say(sim, stranger, 'm0', 'm1', repeated)
-      await sim.run(1)
-    }
-    expect(tape.datagrams.filter(({ kind }) => kind === 'answer').length).toBeLessThanOrEqual(2 * REPEATED_PER_SECOND + ITEMS)
-  })
-})
-
-describe('M4 Who has been asked by a member', () => {
-  it('can neither answer for others that it asks next, nor have them take its question for one that they have heard', async () => {
-    const { sim, heard, stranger } = await talking(4)
-    const [one, three] = ['m1', 'm3'].map((name) => sim.cluster(name).self.instance) as [string, string]
-    sim.cluster('m3').on('message', ({ reply, how }) => how === 'ask' && reply('true'))
-    const tape = stranger.record({ from: ['m1'], to: ['m2'] })
-    void sim.cluster('m1').ask('m2', '?').catch(() => {})
-    await sim.run(1)
-    const asked = tape.datagrams.map(({ bytes }) => CODEC.decode(bytes)).find((read) => read.ok && read.packet.message.kind === 'message')
-    const last = asked?.ok === true && asked.packet.message.kind === 'message' ? asked.packet.message.number : 0
-    for (let next = 1; next <= 20; next++) say(sim, stranger, 'm3', 'm1', { kind: 'message', number: last + next, targetInstance: three, asks: true, data: NOTHING })
-    await sim.run(100)
-    const answer = sim.cluster('m1').ask('m3', 'pay?')
-    for (let next = 1; next <= 20; next++) say(sim, stranger, 'm1', 'm3', { kind: 'answer', number: last + next, targetInstance: one, toAll: false, data: Uint8Array.of(0xa5, ...Buffer.from('false')) })
-    expect(await sim.settle(answer, { withinMs: 5000 })).toBe('true')
-    expect(heard).toContain('m3 hears "pay?"')
-  })
-})
-
 describe('M2 Who says what it has heard', () => {
   it('is taken at its word for no more ranges than members list, as each costs as much as all that is kept', async () => {
     const { sim, stranger } = await talking(4)
     const { instance } = sim.cluster('m1').self
-    for (let number = 1; number <= 8; number++) void sim.cluster('m1').broadcast(null)
+    for (let number = 1; number <= 2 * RANGES_PULLED + 4; number++) void sim.cluster('m1').broadcast(null)
     await sim.run(1000)
-    const lives = [{ instance, ranges: [1, 1, 3, 3, 5, 5, 7, 7] }]
-    const padded = [...lives, ...count(15, (index) => ({ instance: index.toString(16).padStart(16, '0'), ranges: [1, 1, 3, 3] }))]
-    say(sim, stranger, 'm0', 'm2', { kind: 'heard', forMs: 120_000, behind: '0'.repeat(16), through: 'f'.repeat(16), lives: padded, opens: false })
+    const lives = [{ instance, ranges: count(RANGES_PULLED + 2, (index) => 2 * index + 1).flatMap((odd) => [odd, odd]) }]
+    const padded = [...lives, ...count(25, (index) => ({ instance: index.toString(16).padStart(16, '0'), ranges: [1, 1, 3, 3] }))]
+    sayAsOutsider(stranger, 'm0', { kind: 'heard', forMs: 120_000, behind: '0'.repeat(16), through: 'f'.repeat(16), lives: padded, opens: false, pull: PULL })
     await sim.run(10)
     const told = stranger.inbox.datagrams.map(({ bytes }) => CODEC.decode(bytes)).flatMap((read) => (read.ok && read.packet.message.kind === 'broadcast' ? read.packet.message.items : []))
-    expect(told.map(({ number }) => number)).toEqual([2, 4, 6, 7, 8])
+    expect(told.map(({ number }) => number)).toEqual([...count(RANGES_PULLED, (index) => 2 * index + 2), ...count(4, (index) => 2 * RANGES_PULLED + 1 + index)])
   })
 
   it('is read so many times a second, even if nothing is missing, as that takes a look at all that is kept', async () => {
@@ -232,7 +188,7 @@ describe('M2 Who says what it has heard', () => {
     void sim.cluster('m1').broadcast(null)
     await sim.run(1000)
     const says = (ranges: readonly number[]): void =>
-      say(sim, stranger, 'm0', 'm2', { kind: 'heard', forMs: 120_000, behind: '0'.repeat(16), through: 'f'.repeat(16), lives: [{ instance, ranges }], opens: true })
+      sayAsOutsider(stranger, 'm0', { kind: 'heard', forMs: 120_000, behind: '0'.repeat(16), through: 'f'.repeat(16), lives: [{ instance, ranges }], opens: true, pull: PULL })
     for (let times = 0; times < COMPARED_PER_SECOND; times++) says([1, 1])
     says([])
     await sim.run(5)
@@ -256,8 +212,7 @@ describe('A1 Who speaks for a member from the address of somebody else', () => {
     for (let round = 0; round < 100; round++) {
       const said: readonly Said[] = [
         { kind: 'broadcast', targetInstance, items: [], hasMore: true },
-        { kind: 'heard', forMs: 120_000, behind, through, lives: [{ instance: targetInstance, ranges: [] }, { instance: through, ranges: [1, 1] }], opens: true },
-        { kind: 'message', number: round, targetInstance, asks: true, data: NOTHING },
+        { kind: 'heard', forMs: 120_000, behind, through, lives: [{ instance: targetInstance, ranges: [] }, { instance: through, ranges: [1, 1] }], opens: true, pull: PULL },
       ]
       for (const message of said) stranger.send('m0', CODEC.encode({ sender: { name, instance, incarnation }, message }), { from: victim.address })
       await sim.run(20)

@@ -38,7 +38,7 @@ export class Follower {
     const { voters, leaseMs } = this.#context.settings
     if (!voters.includes(voter) || round !== ballot?.proposal.round) return
     this.#answered = ballot
-    // A voter of 0.4 also repeats the reports of others. Only its own vote shows how recent a renewal is.
+    // Only the voter's own vote shows how recent a renewal is.
     const vouchedMs = verdict === 'taken' ? waitMs - (1 - TERM_SHARE) * leaseMs : 0
     if (holder !== undefined) this.hint.take(holder, now, Math.min(vouchedMs, this.#trustMs(now)))
   }

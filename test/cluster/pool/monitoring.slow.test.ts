@@ -68,7 +68,7 @@ describe('The metrics', () => {
     ['inline', {}],
     ['with the thread', { thread: true }],
   ])('count pools by name, and no counter falls when a pool closes, %s', async (_, more) => {
-    const { sim, cluster, pool, sleep, stats } = await poolWorld(2, {}, (host) => (host === CALLER ? more : {}))
+    const { sim, cluster, pool, sleep } = await poolWorld(2, {}, (host) => (host === CALLER ? more : {}))
     const [first, second] = [1, 2].map(() => cluster.pool({ name: 'price', endpoint }))
     const empty = cluster.pool({ name: 'stock', endpoint: () => undefined })
     await sim.settle(Promise.allSettled([pool, first, second, empty].map((each) => each.run(() => 'ok'))))
@@ -84,16 +84,13 @@ describe('The metrics', () => {
       [' 0', '{pool="price"} 1', '{pool="stock"} 1'],
       [' 2', '{pool="price"} 2', '{pool="stock"} 0'],
     ])
-    expect(stats()).toEqual({ calls: 6, failures: 0, retries: 0, setAside: 0 })
   })
 
-  it('keep the series without a label, if all pools have names and for the stats of 0.11', async () => {
+  it('have no series without a label if all pools have names', async () => {
     const { cluster, run } = await poolWorld(1, { name: 'price' })
     await run(() => 'ok')
-    const { poolsByName: _, ...old } = cluster.stats()
-    expect(seriesOf(cluster.stats(), 'calls_total')).toEqual([' 0', '{pool="price"} 1'])
+    expect(seriesOf(cluster.stats(), 'calls_total')).toEqual(['{pool="price"} 1'])
     expect(seriesOf(cluster.stats(), 'peers')).toEqual(['{pool="price"} 1'])
-    expect([seriesOf(old, 'calls_total'), seriesOf(old, 'peers')]).toEqual([[' 1'], []])
   })
 
   it.each(['a"b\\c', 'constructor', 'a.*.b', 'préis {x}'])('carry the name %s', async (name) => {
@@ -107,21 +104,20 @@ describe('The metrics', () => {
   it("give way to a user's own label `pool`", async () => {
     const { cluster } = await poolWorld(1, { name: 'price' })
     expect(seriesOf(cluster.stats(), 'set_aside', { labels: { pool: 'blue' } })).toEqual([
-      '{pool="blue"} 0',
       '{pool="blue",rollcall_pool="price"} 0',
     ])
   })
 
-  it('give a sample a value for each label of its family, and take the unnamed series from the totals', async () => {
+  it('give a sample a value for each label of its family', async () => {
     const { cluster } = await poolWorld(1)
-    const stats = { ...cluster.stats(), pools: { calls: 9, failures: 8, retries: 7, setAside: 6 } }
+    const stats = cluster.stats()
     for (const { labelNames, samples } of metricFamilies())
       for (const { labels } of samples(stats)) {
         expect(Object.getOwnPropertyNames(labels)).toEqual(labelNames)
         expect(Object.values(labels)).not.toContain('')
         if (labelNames.includes('pool')) expect(labels.pool).toBe('')
       }
-    expect(prometheusText(stats)).toContain('\nrollcall_pool_calls_total 9\n')
+    expect(prometheusText(stats)).toContain('\nrollcall_pool_calls_total 0\n')
   })
 
   it('have 256 names, and count further pools as unnamed, with a warning', async () => {

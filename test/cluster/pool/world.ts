@@ -45,7 +45,11 @@ export async function poolWorld(peers: number, options = {}, members = (_host) =
     return { results, failed, shareOf }
   }
 
-  return { sim, cluster, pool, warnings, sleep, run, load, stats: () => cluster.stats().pools }
+  const stats = () => {
+    const { calls, failures, retries, setAside } = cluster.stats().poolsByName[options?.name ?? '']
+    return { calls, failures, retries, setAside }
+  }
+  return { sim, cluster, pool, warnings, sleep, run, load, stats }
 }
 
 const SEED = IS_FULL ? FIRST_SEED : 1

@@ -47,8 +47,8 @@ describe('A report of the holder', () => {
   it.each([
     ['a member that is no voter', { voter: 'x' }],
     ['an earlier ballot', { round: 1 }],
-    ['a voter of 0.4 whose vote is free', { verdict: 'granted', waitMs: 0 }],
-    ['a voter of 0.4 whose vote is running out', { waitMs: 70 }],
+    ['a voter whose vote is free', { verdict: 'granted', waitMs: 0 }],
+    ['a voter whose vote is running out', { waitMs: 70 }],
   ])('is ignored from %s', (_whom, fields) => {
     const { reply, holderAfter } = following()
     reply(REAL, fields)

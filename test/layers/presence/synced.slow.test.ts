@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
-import { Replica } from '../../../src/layers/presence/replica.ts'
-import { encodeFrame } from '../../../src/layers/presence/frames.ts'
 import { sample } from '../../full.ts'
 import { KEYS, range } from '../topics/support.ts'
 import { held, PATIENT, started } from './support.ts'
@@ -110,19 +108,5 @@ describe('presence.synced()', () => {
     const observer = new Cluster({ observe: true, seeds: ['127.0.0.1:1'] })
     for (const result of [closed, outcome(cluster), outcome(observer)])
       expect((await result).code).toBe('ROLLCALL_STATE')
-  })
-
-  it('takes a 0.3 peer for empty after a second of silence, but not during a snapshot or after dropping one', () => {
-    const syncedAfter = (ms, prepare = (_replica) => {}) => {
-      const replica = new Replica({ heldBytes: 0, stagedBytes: 0 }, () => undefined)
-      replica.onUnanswered(0)
-      prepare(replica)
-      replica.onUnanswered(ms)
-      return replica.isSynced
-    }
-    const begin = (replica) => replica.receive(encodeFrame('snapshot'))
-    const drop = (replica) => [begin(replica), replica.receive(encodeFrame('commit')), replica.clear()]
-    expect([syncedAfter(999), syncedAfter(1000)]).toEqual([false, true])
-    expect([syncedAfter(5000, begin), syncedAfter(5000, drop)]).toEqual([false, false])
   })
 })

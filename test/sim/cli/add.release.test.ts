@@ -2,10 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { investigated } from '../../../sim/cli/failure.ts'
-import { againOf } from '../../../sim/cli/deprecated/json-output.ts'
-import { failed, program, said } from './support.ts'
-import { planOfFlags } from '../plans.ts'
+import { program, said } from './support.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-add-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -112,25 +109,5 @@ describe('swarm --add', () => {
     const result = await said(`swarm --seeds 1 ${contents.map((content) => `--add ${save(content)}`).join(' ')}`, 500)
     expect(result).toMatchObject({ status: 'usage', output: '' })
     expect(result.errors.replaceAll(/\s+/g, ' ')).toContain(message)
-  })
-})
-
-describe('The JSON fields of 0.1', () => {
-  it('include the result of replaying a failure', async () => {
-    const worlds = { members: [3, 3], kinds: [], constraints: { lengthAtMostMs: 1000 } } as const
-    const unrepeatable = await investigated(failed({ seed: 1 }), planOfFlags(worlds), folder)
-    const crashed = await investigated({ ...failed({ seed: 1 }), traceHash: '' }, planOfFlags(worlds), folder)
-    expect(againOf(unrepeatable)).toEqual({ kind: 'differs', where: expect.stringContaining('Two more runs') })
-    expect(againOf(crashed)).toEqual({ kind: 'not tried' })
-    expect(againOf({ ...unrepeatable, note: 'Made smaller' })).toEqual({
-      kind: 'shrunk',
-      scenario: unrepeatable.scenario,
-    })
-  })
-
-  it('include the reason of a leave in the timeline', async () => {
-    const { timeline } = JSON.parse((await said('run --members 4 --crash 1@2s --json')).output)
-    expect(timeline).toContainEqual(expect.objectContaining({ event: 'join', told: 'join' }))
-    expect(timeline).toContainEqual(expect.objectContaining({ event: 'leave (failed)', told: 'failed' }))
   })
 })

@@ -25,7 +25,7 @@ describe('A scenario file', () => {
     Object.entries({
       'a byte order mark': `\ufeff${text}`,
       'UTF-16LE': Buffer.from(`\ufeff${text}`, 'utf16le'),
-      'UTF-16BE': Buffer.from(text, 'utf16le').swap16(),
+      'UTF-16BE': Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
       comments: `# "title\n/* [\n */${text.replaceAll('\n', ' // note\r\n')}`,
       'trailing commas': text.replace('\n  ]', ', // last\n],'),
       'durations and capitals': text.replace('1500', '"1s500ms"').replace('"metadata"', '"Metadata"'),
@@ -33,6 +33,11 @@ describe('A scenario file', () => {
     }),
   )('opens with %s', (_, source) => {
     expect(parseScenario(source)).toEqual(scenario)
+  })
+
+  it('is refused in UTF-16 without a byte order mark', () => {
+    for (const bytes of [Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()])
+      expect(() => parseScenario(bytes)).toThrow('UTF-16 without a byte order mark')
   })
 
   it('is normalised in settings, options, links and clocks', () => {
@@ -93,13 +98,9 @@ describe('The run command', () => {
   afterAll(() => rmSync(folder, { recursive: true }))
   const played = async (words) => JSON.parse((await said(['run', '--json', ...words])).output).scenario
 
-  it('takes the arguments of 0.1, and a profile in capitals', async () => {
-    expect(
-      await played(
-        '--members 2 --profile LAN --set expert.buddy=false --set expert.witnesses=0 --crash m1,@0'.split(' '),
-      ),
-    ).toMatchObject({
-      settings: { profile: 'lan', expert: { buddy: false, witnesses: 0 } },
+  it('takes a comma after a host, and a profile in capitals', async () => {
+    expect(await played('--members 2 --profile LAN --crash m1,@0'.split(' '))).toMatchObject({
+      settings: { profile: 'lan' },
       steps: [{ atMs: 0, do: 'crash', host: 'm1' }],
     })
   })
@@ -129,7 +130,7 @@ describe('A simulation', () => {
   it.each(['m0, m1', [' udp://m0 '], () => 'm0, m1', () => [' m0 ', '']].map((seeds) => ({ seeds })))(
     'checks members whose seeds are $seeds',
     async ({ seeds }) => {
-      const { outcome } = await play(scenario, { options: () => ({ seeds, profile: 'LAN', expert: { buddy: false } }) })
+      const { outcome } = await play(scenario, { options: () => ({ seeds, profile: 'LAN' }) })
       expect(outcome).toEqual({ ok: true })
     },
   )
