@@ -14,6 +14,7 @@
  */
 import { CHECKERS } from '../../sim/checks/checkers.ts'
 import { FAULT_KINDS } from '../../sim/kernel/faults.ts'
+import { RULES } from '../../sim/play/untested.ts'
 import { type Bounds, bounds } from '../../src/cluster/bounds.ts'
 import { POOL_METRICS } from '../../src/cluster/pool/stats.ts'
 import { PROFILES, SETTING_RULES } from '../../src/protocol/settings/settings.ts'
@@ -163,6 +164,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'play-options': () => options('PlayOptions'),
   'property-options': () => options('ConditionOptions', 'PropertyOptions').filter(([name]) => !constraints().some(([constraint]) => constraint === name)),
   'property-coverage': () => calls('PropertyCoverage'),
+  'false-passes': () => Object.keys(RULES).map((name) => [name]),
   constraints,
 }
 
