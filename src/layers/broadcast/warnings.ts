@@ -23,6 +23,14 @@ export function lossWarning(loss: Loss, count: number): RollcallError {
   )
 }
 
+export function droppedError(by: 'overflow' | 'leave'): RollcallError {
+  const cause =
+    by === 'overflow'
+      ? `the send queue is full: ${REMEDY}`
+      : 'it was still queued when leave() ran out of time: await broadcast() first, or raise timeoutMs'
+  return new RollcallError('ROLLCALL_OVERFLOW', `the broadcast has reached nobody, because ${cause}`)
+}
+
 export function floodWarning(name: string): RollcallError {
   const problem = `${JSON.stringify(name)} sends more than ${TAKEN_PER_SECOND} messages a second`
   return new RollcallError('ROLLCALL_LIMIT', `${problem}: the excess is dropped; send less, or use a topic`)
