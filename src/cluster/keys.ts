@@ -1,5 +1,6 @@
 /** The keys of a member, to be added, used and removed while the cluster runs, one member at a time. */
 import { printed } from '../checks.ts'
+import { refuseExtra } from '../client/ignored-arguments.ts'
 import { RollcallError } from '../errors.ts'
 import { fixedWord } from '../input/text.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -54,16 +55,19 @@ export class Keys {
 
   /** From now on this member can read what others seal with it. At most four keys; adding one twice does nothing. */
   add(key: KeyInput): void {
+    refuseExtra('keys.add(key)', key, [...arguments].slice(1), 'call it once for each key')
     this.#changeKeys((ring) => ring.add(checkedKey(key)))
   }
 
   /** From now on this member seals with this key. Add it first, here and at all members that are to understand this one. */
   use(key: KeyInput): void {
+    refuseExtra('keys.use(key)', key, [...arguments].slice(1), 'call it once for each key')
     this.#changeKeys((ring) => ring.use(checkedKey(key)))
   }
 
   /** From now on this member refuses what is sealed with it. The key in use cannot be removed. */
   remove(key: KeyInput): void {
+    refuseExtra('keys.remove(key)', key, [...arguments].slice(1), 'call it once for each key')
     this.#changeKeys((ring) => ring.remove(checkedKey(key)))
   }
 

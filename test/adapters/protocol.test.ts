@@ -18,7 +18,7 @@ it('names its topics and cuts messages into parts as the page does', () => {
     name,
     publish: async ([index, count, bytes]) => void published.push([name, index, count, bytes.length]),
   })
-  const bus = Bus.of({ topic, closed: new Promise(() => {}) }, 'socket.io')
+  const bus = Bus.of({ topic, closedUnobserved: new Promise(() => {}) }, 'socket.io')
   const outcome = { reject: expect.unreachable }
   bus.publish(Buffer.alloc(512 * 1024 + 1), 'events', outcome)
   bus.publish(Buffer.alloc(1), 'heartbeats', outcome)

@@ -17,12 +17,12 @@ const CALLS = {
   subscribe: (cluster, options) => void cluster.topic('t').subscribe(() => {}, options),
 }
 
+const BARE_SIGNAL = { code: 'ROLLCALL_OPTIONS', message: expect.stringContaining('pass it as { signal }') }
+
 async function started() {
   const town = new Town()
   const [cluster] = await town.members(2, ordinaryOptions('m'))
-  const warnings = []
-  cluster.on('warning', (warning) => warnings.push(warning))
-  return { town, cluster, warnings }
+  return { town, cluster }
 }
 
 describe.each(Object.entries(CALLS))('A signal that many calls of %s() share', (name, call) => {
@@ -38,11 +38,9 @@ describe.each(Object.entries(CALLS))('A signal that many calls of %s() share', (
     else expect(await outcomes).toEqual(Array.from({ length: 20 }, () => ({ status: 'rejected', reason: 'enough' })))
   })
 
-  it('warns once if it stands in place of the options', async () => {
-    const { cluster, warnings } = await started()
-    for (const _ of [1, 2]) void Promise.allSettled([call(cluster, new AbortController().signal)])
-    const message = `${name}() ignores an AbortSignal in place of its options; pass it as { signal }`
-    expect(warnings).toMatchObject([{ code: 'ROLLCALL_OPTIONS', message }])
+  it('is refused in place of the options', async () => {
+    const { cluster } = await started()
+    await expect(async () => call(cluster, new AbortController().signal)).rejects.toMatchObject(BARE_SIGNAL)
   })
 
   it('keeps no closed cluster in memory', async () => {
@@ -55,11 +53,11 @@ describe.each(Object.entries(CALLS))('A signal that many calls of %s() share', (
   })
 })
 
-it('warns of a bare signal for start() and leave(), which go on without it', async () => {
+it('start() and leave() reject a bare signal, and change nothing', async () => {
   const town = new Town()
-  const messages = []
-  const cluster = town.make('a').on('warning', ({ message }) => messages.push(message))
-  expect(await town.settled(cluster.start(AbortSignal.abort()))).toMatchObject({ joined: true })
-  expect(await town.settled(cluster.leave(AbortSignal.abort()))).toEqual({ spread: true })
-  expect(messages).toEqual([expect.stringMatching(/^start\(\) ignores/), expect.stringMatching(/^leave\(\) ignores/)])
+  const cluster = town.make('a')
+  await expect(cluster.start(AbortSignal.abort())).rejects.toMatchObject(BARE_SIGNAL)
+  await town.settled(cluster.start())
+  await expect(cluster.leave(AbortSignal.abort())).rejects.toMatchObject(BARE_SIGNAL)
+  expect(cluster.state).toBe('running')
 })

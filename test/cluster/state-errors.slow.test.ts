@@ -124,19 +124,4 @@ describe.each([false, true])('With thread: %s,', (thread) => {
     void cluster.leave()
     expect([cluster.send('m0', 1), warnings]).toEqual([false, []])
   })
-
-  it.each([undefined, 'error', 'close'])('an error after start() warns unless it has a handler: %s', async (event) => {
-    const town = new Town()
-    const [holder] = await town.members(1)
-    await town.run(1234)
-    const cluster = town.make('m0', { thread, seeds: holder.self.address }, 'other')
-    await town.settled(cluster.start({ joinTimeoutMs: 0 }))
-    const warnings = []
-    cluster.on('warning', (warning) => warning.code === 'ROLLCALL_STATE' && warnings.push(warning))
-    if (event !== undefined) cluster.once(event, () => {})
-    const cause = await town.settled(cluster.closed)
-    const message = expect.stringMatching(/^this member has closed with ROLLCALL_NAME_TAKEN .*end the process/)
-    expect(cause.code).toBe('ROLLCALL_NAME_TAKEN')
-    expect(warnings).toMatchObject(event === undefined ? [{ message, cause }] : [])
-  })
 })
