@@ -3,7 +3,7 @@ import type { Transport } from '../surroundings.ts'
 import { familyOf } from './own-address.ts'
 
 /**
- * The IPv4 and the IPv6 socket of a loopback name, on one port. Releases up to 0.4 bind only `::1` for such a name, and one socket
+ * The IPv4 and the IPv6 socket of a loopback name, on one port. A peer may listen only on `::1`, and one socket
  * can serve both families only by listening on every interface.
  */
 export class LoopbackPair implements Transport {

@@ -116,7 +116,7 @@ function hasSurvived(byPeers: NonEmpty<Observation>, { accounts, listed, sides =
   return (isElsewhere ? listed : accounts).some((member) => member.instance === instance)
 }
 
-/** Members of 0.5 report a return only under the same name. */
+/** Later instances with the same name or address, also if no witness has reported their return. */
 function successorsOf(removal: Observation, all: readonly Observation[], { listed }: Survey): readonly Sighting[] {
   const follows = ({ name, address, instance }: Sighting): boolean =>
     instance !== removal.instance && (name === removal.name || (address !== undefined && address === removal.address))

@@ -6,12 +6,11 @@
  */
 import type { LayerContext } from '../../protocol/layer.ts'
 import type { Instant } from '../../protocol/types.ts'
-import { FEATURES } from '../features.ts'
 import type { Channel } from '../streams/channel.ts'
 import { encodeFrame } from './frames.ts'
 
 /** In a `left` claim. */
-export const REPLIES_FOLLOW: number = FEATURES.streams
+export const REPLIES_FOLLOW = 0x1
 
 const END = encodeFrame({ type: 'end', data: new Uint8Array(0) })
 

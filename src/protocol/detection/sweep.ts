@@ -18,7 +18,7 @@ const SWEEP_INTERVALS = 12
 /** With more targets than this allows, a sweep takes longer. */
 const MAX_PROBES_PER_INTERVAL = 10
 
-/** The latest failures are targets too, in case the other side does not sweep: it may run an older release, or not list this observer. */
+/** The latest failures are targets too, in case the other side does not sweep: it does not list an observer. */
 const LATEST_FAILURES = 3
 
 export interface SweepParts {
