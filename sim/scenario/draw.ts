@@ -13,7 +13,7 @@ import { COMMON_FAULTS, FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import { MOST_HOSTS } from '../machine/machine.ts'
 import { type Application, assemble } from './assemble.ts'
 import { drawBrokenLinks } from './broken-links.ts'
-import { clientProblems, type Constraints, constraintsCheck, faultKinds, warnOfTargetedKinds } from './constraints.ts'
+import { clientProblems, type Constraints, constraintsCheck, faultKinds, refuseTargetedKinds } from './constraints.ts'
 import { markStepsGenerated } from './generated.ts'
 import { Dice } from './dice.ts'
 import { drawMachines, drawNetwork } from './environment.ts'
@@ -68,7 +68,7 @@ const MASKED = 0.55
  */
 export function drawScenario(seed: number, constraints: Constraints = {}): Scenario {
   const scenario = randomScenario(seed, constraints, {})
-  warnOfTargetedKinds('drawScenario', normalizeFields(constraints).faults)
+  refuseTargetedKinds('drawScenario', normalizeFields(constraints).faults)
   return markStepsGenerated(scenario)
 }
 

@@ -20,10 +20,9 @@ export interface PropertyCoverage {
   /** The number of scenarios that were run. One that `timeLimitMs` cut short is not counted. */
   readonly runs: number
   /**
-   * For each requested fault, the runs in which it occurred. For a replay, every fault that occurred. The kinds that `'harsh'` adds
-   * are counted only if requested. To read them, assign this to a `Partial<Record<SearchFault, number>>`.
+   * For each requested fault, the runs in which it occurred. For a replay, every fault that occurred.
    */
-  readonly faults: Readonly<Partial<Record<PropertyFault, number>>>
+  readonly faults: Readonly<Partial<Record<SearchFault, number>>>
   /** The runs in which a member removed another as failed. */
   readonly runsWithRemoval: number
   /** The invocations of `call`, over all runs. */
@@ -32,25 +31,25 @@ export interface PropertyCoverage {
     readonly made: number
     /** How often it returned or resolved. */
     readonly succeeded: number
-    /** The calls that were still open when their run ended. Absent if there are none. */
-    readonly unsettled?: number
+    /** The calls that were still open when their run ended. */
+    readonly unsettled: number
   }
   /** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
-  readonly longestOutageMs?: number
+  readonly longestOutageMs: number
   /** The runs in which an open TCP connection was reset or timed out. */
-  readonly runsWithBrokenConnection?: number
-  /** For each backend, the kinds of faults that only other hosts met. Absent without backends, and for a replay. */
-  readonly spared?: Readonly<Record<string, readonly PropertyFault[]>>
+  readonly runsWithBrokenConnection: number
+  /** For each backend, the kinds of faults that only other hosts met. Empty for a replay. */
+  readonly spared: Readonly<Record<string, readonly PropertyFault[]>>
   /** For each invariant, the runs in which it held to the end. */
   readonly invariants: Readonly<Record<string, number>>
   /** For each final condition, the passing runs that checked it. */
   readonly finally: Readonly<Record<string, number>>
   /** For each `sometimes` condition, the runs in which it was true at least once. */
   readonly sometimes: Readonly<Record<string, number>>
-  /** The TCP addresses that refused every connection, such as `127.0.0.1:6379`, and host names that never resolved. Absent if there are none. */
-  readonly refused?: readonly string[]
-  /** The kinds of faults that occurred in no run, requested or not. `cut` stands for one-way cuts. Absent for a replay. */
-  readonly untried?: readonly PropertyFault[]
+  /** The TCP addresses that refused every connection, such as `127.0.0.1:6379`, and host names that never resolved. */
+  readonly refused: readonly string[]
+  /** The kinds of faults that occurred in no run, requested or not. `cut` stands for one-way cuts. Empty for a replay. */
+  readonly untried: readonly PropertyFault[]
   /** The same as a few lines of text. */
   toString(): string
 }
@@ -59,15 +58,15 @@ export class Coverage<S, M> implements PropertyCoverage {
   runs: number = 0
   readonly faults: Partial<Record<SearchFault, number>>
   runsWithRemoval: number = 0
-  calls: PropertyCoverage['calls'] = { made: 0, succeeded: 0 }
+  calls: PropertyCoverage['calls'] = { made: 0, succeeded: 0, unsettled: 0 }
   readonly invariants: Record<string, number>
   readonly finally: Record<string, number>
   sometimes: Readonly<Record<string, number>>
   longestOutageMs: number = 0
   runsWithBrokenConnection: number = 0
-  declare spared?: Readonly<Record<string, readonly PropertyFault[]>>
-  declare refused?: readonly string[]
-  declare untried?: readonly PropertyFault[]
+  spared: PropertyCoverage['spared'] = {}
+  refused: readonly string[] = []
+  untried: readonly PropertyFault[] = []
   readonly #isReplay: boolean
   readonly #countedFaults: readonly SearchFault[]
   #exercised: Exercised = NOTHING_EXERCISED
@@ -129,15 +128,12 @@ export class Coverage<S, M> implements PropertyCoverage {
     if (!this.#isReplay) this.untried = untriedFaults(this.#exercised)
     const { calls, sometimes, longestOutageMs = 0, runsWithBrokenConnection = 0 } = this.#exercised
     const { made = 0, succeeded = 0, unsettled } = calls ?? {}
-    this.calls = { made, succeeded, ...(unsettled && { unsettled: unsettled.count }) }
+    this.calls = { made, succeeded, unsettled: unsettled?.count ?? 0 }
     this.longestOutageMs = longestOutageMs
     this.runsWithBrokenConnection = runsWithBrokenConnection
-    const spared = sparedFaults(this.#exercised)
-    if (!this.#isReplay && Object.keys(spared).length > 0) this.spared = spared
+    if (!this.#isReplay) this.spared = sparedFaults(this.#exercised)
     this.sometimes = { ...this.sometimes, ...sometimes }
-    const refused = refusedAddresses(this.#exercised)
-    if (refused.length > 0) this.refused = refused
-    else delete this.refused
+    this.refused = refusedAddresses(this.#exercised)
   }
 }
 

@@ -138,6 +138,6 @@ describe('A property whose database is missing', () => {
   })
 
   it('names no address once the backend is there', async () => {
-    expect(await checkProperty({ ...options, call: count, backends: { db: { entry } } })).not.toHaveProperty('refused')
+    expect(await checkProperty({ ...options, call: count, backends: { db: { entry } } })).toHaveProperty('refused', [])
   })
 })

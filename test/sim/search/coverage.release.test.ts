@@ -31,5 +31,5 @@ it.each([
 ])('It gets none after %s', async (_, options) => {
   const { coverage, warnings } = await check({ service: writes, ...options })
   expect(warnings).toEqual([])
-  expect(coverage.untried ?? []).not.toContain('vanish')
+  expect(coverage.untried).not.toContain('vanish')
 })

@@ -30,6 +30,7 @@ const CALLS: readonly (readonly [Name, ...unknown[]])[] = [
   ['chmod', './a', '700'], ['stat', './a'], ['chmod', './a', 0o600], ['utimes', './a', 5, new Date(7000)], ['stat', './a'], ['lstat', './b/a', { bigint: true }], ['stat', './no'],
   ['rename', './a', './b'], ['rename', './b', './a'], ['rename', './b', './b/c/e'], ['rename', './no', './a'], ['rename', './a', './b/a'], ['rename', './b/c', './c'],
   ['unlink', './b'], ['unlink', './a'], ['rmdir', './b'], ['rmdir', './b/a'], ['rm', './no'], ['rm', './no', { force: true }], ['rm', './b'], ['rm', './b', { recursive: true }],
+  ['mkdir', './e'], ['rmdir', './e', { recursive: false }], ['writeFile', './f', 'abc'], ['readFile', './f', { buffer: Buffer.alloc(1) }],
   ['readdir', './'],
 ]
 

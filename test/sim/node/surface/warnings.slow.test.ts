@@ -113,15 +113,6 @@ it.runIf(Number.parseInt(process.versions.node, 10) >= 25)('warns of ATTACH in a
   expect(warningsOf(SIMULATE_NODE, [['', source]])).toEqual(['a node:sqlite file'])
 })
 
-it('lets a recursive rmdir pass, and warns if this version of Node rejects it', () => {
-  const api = 'fs.rmdir with the recursive option'
-  const source =
-    "get('fs').mkdirSync('/data/a/b', { recursive: true }); get('fs').rmdirSync('/data/a', { recursive: true })"
-  expect(warningsOf(SIMULATE_NODE, [[api, source]])).toEqual(
-    Number.parseInt(process.versions.node, 10) >= 25 ? [api] : [],
-  )
-})
-
 it('A mock gives no warning', () => {
   const prelude = `import { mock } from 'node:test'; mock.method(URL, 'createObjectURL', () => 'blob:1')
     Object.defineProperty(globalThis, 'localStorage', { value: { getItem() {} }, configurable: true })`

@@ -67,7 +67,7 @@ it.each([
   await sim.call('m1', ({ send }) => send('hello'))
   await sim.run(10)
   expect(logs.client).toEqual(['hello'])
-  expect(sim.stats()).not.toHaveProperty('resets')
+  expect(sim.stats().resets).toBe(0)
 })
 
 it.each([1, 2, 3, 4, 5])('A reset after a send delivers the request and loses the reply, seed %i', async (seed) => {
