@@ -8,9 +8,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import type { Pool } from '../../../src/index.ts'
-import { folderOf, LAST_RELEASE, loadFrom } from '../../compatibility/builds.ts'
-import { type OrdinaryMetadata, ordinaryMetadata, podNames } from '../../ordinary.ts'
+import { folderOf, LAST_RELEASE } from '../../compatibility/builds.ts'
+import { type OrdinaryMetadata, podNames } from '../../ordinary.ts'
 import { median } from './figures.ts'
+import { poolOf } from './fixed-pool.ts'
 import { judge } from './program.ts'
 import { printHeader, printRow } from './topics/table.ts'
 
@@ -34,26 +35,6 @@ const KINDS: Readonly<Record<string, Kind>> = {
   'with `weight`': { hasWeights: true },
   'with `key`': { hasKeys: true },
   '1 in 100 fails': { failsEvery: 100 },
-}
-
-/** The members are a fixed list, so that no protocol runs beside the calls. */
-function poolOf(root: string, size: number, { hasWeights }: Kind): Pool<string, OrdinaryMetadata> {
-  const { Pools } = loadFrom(root, './dist/src/cluster/pool/pools.js')
-  const { realSurroundings } = loadFrom(root, './dist/src/net/surroundings.js')
-  const peers = new Map(
-    podNames(size).map((name) => [name, { name, host: '127.0.0.1', state: 'alive', metadata: ordinaryMetadata(name) }]),
-  )
-  const view = { self: { instance: 'caller' }, currentPeers: () => peers }
-  const pools = new Pools({
-    view,
-    surroundings: realSurroundings(),
-    warnings: { warn() {} },
-    answersProbe: async () => true,
-  })
-  return pools.create({
-    endpoint: ({ name }) => name,
-    weight: hasWeights ? ({ metadata }) => metadata.weight : undefined,
-  })
 }
 
 /** Returns a function that makes calls for so much CPU time, and resolves with the CPU microseconds of one. */
@@ -88,7 +69,7 @@ function cpuMicros(): number {
 
 /** The microseconds of a call, in each pair of turns and for each root. */
 async function measure(roots: readonly string[], size: number, kind: Kind): Promise<number[][]> {
-  const pools = roots.map((root) => poolOf(root, size, kind))
+  const pools = roots.map((root) => poolOf(root, podNames(size), kind))
   const meters = pools.map((pool) => meterOf(pool, kind))
   for (const meter of meters) await meter(WARM_UP_MS)
   const pairs: number[][] = []
