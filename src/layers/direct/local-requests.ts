@@ -3,7 +3,7 @@
  *
  * They arrive in a later iteration of the event loop, as a peer's do. In a microtask, a loop of requests would keep the
  * socket from being read, and a simulation's time from passing. Each is announced by an event of the layer, so that
- * what its handler calls takes effect when that handler returns. The data stays here.
+ * what its handler calls takes effect when that handler returns.
  */
 import type { ClientContext } from '../../client/client.ts'
 import type { Timer } from '../../surroundings.ts'
@@ -17,7 +17,7 @@ type Parts = Pick<ClientContext<unknown, DirectCommand>, 'surroundings' | 'post'
 export class LocalRequests {
   readonly #parts: Parts
   /** Oldest first. Key: id. Bound: the service's own calls. */
-  readonly #waiting = new Map<number, { readonly data: Uint8Array; readonly timer: Timer }>()
+  readonly #waiting = new Map<number, Timer>()
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -27,18 +27,16 @@ export class LocalRequests {
     return [...this.#waiting.keys()]
   }
 
-  add(id: number, data: Uint8Array): void {
+  add(id: number): void {
     const { surroundings, post } = this.#parts
     const announce = (): void => post({ type: 'local', id })
     const timer = surroundings.immediate?.(announce) ?? surroundings.timer(ITERATION_MS, announce, { unref: false })
-    this.#waiting.set(id, { data, timer })
+    this.#waiting.set(id, timer)
   }
 
-  /** Removes the request and returns its data, unless it has been taken already. */
-  take(id: number): Uint8Array | undefined {
-    const request = this.#waiting.get(id)
-    this.#waiting.delete(id)
-    request?.timer.cancel()
-    return request?.data
+  /** False if it has been removed already. */
+  delete(id: number): boolean {
+    this.#waiting.get(id)?.cancel()
+    return this.#waiting.delete(id)
   }
 }
