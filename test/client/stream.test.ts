@@ -6,7 +6,6 @@ it('A reader loses its unread messages beyond the byte limit, and keeps other ev
   const stream = new ItemStream({
     beginning: [],
     mostUnread: 100,
-    mayBeDropped: (item) => item !== 'join',
     onDrop: (count) => dropped.push(count),
     settled() {},
     onEnd() {},

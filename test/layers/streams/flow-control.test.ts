@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { Channel, costOf } from '../../../src/layers/streams/channel.ts'
 import { CreditPool } from '../../../src/layers/streams/credit.ts'
 import { Inbox } from '../../../src/client/inbox.ts'
-import { PAYLOAD_LIMIT, TOTAL_QUEUE_LIMIT } from '../../../src/layers/streams/limits.ts'
+import { BURST_ENTRIES_LIMIT, PAYLOAD_LIMIT, TOTAL_QUEUE_LIMIT } from '../../../src/layers/streams/limits.ts'
 import { realSurroundings } from '../../../src/net/surroundings.ts'
 import { FakeSurroundings } from '../../cluster/fakes.ts'
 
@@ -92,12 +92,21 @@ describe('A channel', () => {
     expect(channel.totalBytes).toBe(costOf(large))
   })
 
+  it('ends a burst once the queues of all peers have too many entries', () => {
+    const channel = open()
+    const fill = () =>
+      Array.from({ length: 20 }, () => channel.write('one', large.subarray(), 0)).filter(Boolean).length
+    const [names, tiny] = [Array.from({ length: 100 }, (_, peer) => `m${peer}`), new Uint8Array(1)]
+    for (let entries = 0; entries < BURST_ENTRIES_LIMIT; entries++) channel.write(names[entries % 100], tiny, 0)
+    expect(fill()).toBe(15)
+  })
+
   it('bounds each peer and the total, and keeps a reserve for healthy peers', () => {
     const channel = open()
     const fill = (name) =>
-      Array.from({ length: 20 }, () => channel.write(name, large.subarray(), 0)).filter(Boolean).length
-    expect(Array.from({ length: 10 }, (_, peer) => fill(`slow${peer}`))).toEqual([15, 15, 15, 15, 15, 15, 15, 15, 7, 0])
-    while (channel.write('slow9', large.subarray(0, 1000), 0));
+      Array.from({ length: 90 }, () => channel.write(name, large.subarray(), 0)).filter(Boolean).length
+    expect(Array.from({ length: 6 }, (_, peer) => fill(`slow${peer}`))).toEqual([79, 15, 15, 15, 3, 0])
+    while (channel.write('slow5', large.subarray(0, 1000), 0));
     expect(channel.totalBytes).toBeLessThanOrEqual(TOTAL_QUEUE_LIMIT)
     expect(channel.write('healthy', large.subarray(0, 5000), 0)).toBe(true)
   })

@@ -124,10 +124,10 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
       a.on('warning', ({ code }) => warnings.push(code))
       const log = record(b, 't', INDEX)
       if (state === 'known') await publish(0, 'other')
-      for (const index of range(20)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
-      expect(a.stats().streams.queuedBytes).toBeLessThanOrEqual(16 * MIB)
+      for (const index of range(85)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
+      expect(a.stats().streams.queuedBytes).toBeLessThanOrEqual(80 * MIB)
       await sim.run(10_000)
-      expect(log).toEqual([...range(state === 'known' ? 15 : 0), 'gap a'])
+      expect(log).toEqual([...range(state === 'known' ? 79 : 0), 'gap a'])
       expect([warnings, a.stats().topics.overflows]).toEqual([['ROLLCALL_OVERFLOW'], 1])
     },
   )
