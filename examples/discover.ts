@@ -7,10 +7,4 @@ const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, discover: 'machine', le
 cluster.on('join', (member) => console.log('join', member.name))
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 // #endregion

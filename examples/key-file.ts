@@ -1,4 +1,4 @@
-/** A member that follows its key file: `npx rollcall key > rollcall.key`, then `node dist/examples/key-file.js`. */
+/** A member that follows its key file: `npx rollcall key > rollcall.key`, then `ROLLCALL_SEEDS=127.0.0.1 node dist/examples/key-file.js`. */
 // #region key-file
 import { readFile } from 'node:fs/promises'
 import { Cluster } from 'rollcall'
@@ -10,10 +10,4 @@ const cluster = new Cluster({
 })
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 // #endregion

@@ -27,9 +27,3 @@ cluster.on('join', (member) => console.log(member.name, 'is', member.metadata.st
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
 console.log('listening on', cluster.self.address)
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})

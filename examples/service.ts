@@ -1,18 +1,18 @@
 /**
- * A service that embeds a cluster, from start to end: `NAME=api-1 ROLLCALL_SEEDS=10.0.3.5,10.0.3.6:7391 node dist/examples/service.js`.
+ * A service that embeds a cluster, from start to end: `NAME=api-1 ROLLCALL_SEEDS=10.0.3.5,10.0.3.6:7391 ROLLCALL_KEY=... node dist/examples/service.js`.
  * It runs until SIGTERM or Ctrl-C, or until another living process turns out to have its name.
  */
 // #region life cycle
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, NODE_ENV, ROLLCALL_CLUSTER, ROLLCALL_KEY, ROLLCALL_SEEDS } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_KEY, ROLLCALL_SEEDS } = process.env
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
   port: UDP_PORT === undefined ? undefined : Number(UDP_PORT), // undefined: 7390
-  seeds: ROLLCALL_SEEDS, // undefined: it founds a cluster
-  keys: ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined), // an empty key is refused
+  seeds: ROLLCALL_SEEDS,
+  keys: ROLLCALL_KEY,
 })
 cluster.on('join', (member) => console.log('join', member.name, member.address))
 cluster.on('leave', (member, reason) => console.log('leave', member.name, reason))
@@ -22,13 +22,8 @@ for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void clus
 
 cluster.start().then(
   ({ joined }) => console.log(joined ? 'joined' : 'no seed has answered yet, still trying', cluster.self.name, cluster.self.address),
-  () => {}, // told to leave before it had joined, or an error that is told below
+  (error) => {
+    if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
+  },
 )
-
-// Resolves when the cluster has ended: with undefined after leave(), with the reason if it ended by itself.
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 // #endregion

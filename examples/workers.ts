@@ -7,14 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const WORKERS = 3
-const { UDP_PORT = 7390, ROLLCALL_CLUSTER, ROLLCALL_KEY, SLOT, NODE_ENV, NODE_APP_INSTANCE } = process.env
+const { UDP_PORT = 7390, ROLLCALL_CLUSTER, ROLLCALL_KEY, SLOT, NODE_APP_INSTANCE } = process.env
 
 function fail(error = new Error()) {
   console.error(error)
   process.exit(1) // PM2 would only log a rejection, and show the worker as online
 }
-
-if (NODE_ENV === 'production' && !ROLLCALL_KEY) fail(new Error('set ROLLCALL_KEY: "npx rollcall key" generates one'))
 
 if (processes.isPrimary) {
   let isEnding = false
@@ -51,6 +49,5 @@ if (processes.isPrimary) {
   log(`is process ${process.pid}`)
   // In a reload, the old worker has the port and the name until PM2 stops it.
   await cluster.start({ waitForPredecessorMs: 30_000 }).catch(fail)
-  void cluster.closed.then((error) => error && fail(error))
   await cluster.waitFor(WORKERS).then(() => log('sees all'), () => {}) // rejects if it leaves first
 }

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, NODE_ENV } = process.env
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080 } = process.env
 const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
@@ -12,16 +12,11 @@ const cluster = new Cluster({
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
-  keys: ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined), // an empty key is refused
+  keys: ROLLCALL_KEY,
   metadata: { role: 'counter' },
   leaveOn: ['SIGINT', 'SIGTERM'],
 })
 cluster.on('warning', (warning) => console.warn(warning.message))
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 
 // Sharding: each key is counted by its owner.
 const counts = new Map()

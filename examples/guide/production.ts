@@ -3,7 +3,7 @@
 import { Cluster } from 'rollcall'
 
 const { NAME, HOST, UDP_PORT } = process.env
-const { ROLLCALL_CLUSTER = 'shop-production', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
+const { ROLLCALL_CLUSTER = 'shop-production', ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
   name: NAME,
@@ -16,10 +16,4 @@ const cluster = new Cluster({
 cluster.on('warning', (warning) => console.warn(warning.code, warning.message))
 const { size } = await cluster.start()
 console.log('started, and the cluster has size', size)
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 // #endregion

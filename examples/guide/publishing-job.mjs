@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const [name, port, ...seeds] = process.argv.slice(2)
-const { HOST = '127.0.0.1', ROLLCALL_CLUSTER } = process.env
-const cluster = new Cluster({ name, host: HOST, port, seeds, cluster: ROLLCALL_CLUSTER })
+const { HOST = '127.0.0.1', ROLLCALL_CLUSTER, ROLLCALL_KEY } = process.env
+const cluster = new Cluster({ name, host: HOST, port, seeds, cluster: ROLLCALL_CLUSTER, keys: ROLLCALL_KEY })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
 
@@ -41,10 +41,4 @@ process.once('SIGINT', stop)
 
 await cluster.start().catch((error) => {
   if (!isStopping) throw error
-})
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
 })

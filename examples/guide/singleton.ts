@@ -15,10 +15,4 @@ lease.on('gain', async ({ token, signal }) => {
   }
 })
 await cluster.start()
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 // #endregion

@@ -10,24 +10,29 @@ const { signal } = new AbortController()
 
 // #region gaps
 const cache = new Map()
-const changes = cluster.topic('changes', { read: String }) // read validates and types each message
+const changes = cluster.topic('changes', { read: String }) // keys are text here, so that 7 and '7' are one entry
 changes.subscribe((key) => cache.delete(key))
 changes.on('gap', () => cache.clear()) // an invalidation may be missing, so any entry may be stale
 setInterval(() => cache.clear(), 60_000).unref() // the TTL
 
 function read(key = '') {
-  if (!cache.has(key)) {
+  const id = String(key)
+  if (!cache.has(id)) {
     const loading = database.get(key)
-    cache.set(key, loading) // the promise, so that an invalidation also covers a load in progress
-    loading.catch(() => cache.delete(key))
+    cache.set(id, loading) // the promise, so that an invalidation also covers a load in progress
+    loading.catch(() => cache.delete(id))
   }
-  return cache.get(key)
+  return cache.get(id)
 }
 
 async function write(key = '', value = '') {
-  await database.set(key, value)
-  cache.delete(key) // a publisher does not get its own messages
-  await changes.publish(key)
+  try {
+    await database.set(key, value)
+  } finally {
+    // A write that rejects may have been committed.
+    cache.delete(String(key)) // a publisher does not get its own messages
+    await changes.publish(String(key))
+  }
 }
 // #endregion
 

@@ -5,9 +5,8 @@
 import { Cluster } from 'rollcall'
 import { ownershipByLease } from './service.ts'
 
-const { NAME, PORT = '0', SEEDS, ROLLCALL_CLUSTER, ROLLCALL_KEY, NODE_ENV } = process.env
-const keys = ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined) // an empty key is refused
-const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS, keys })
+const { NAME, PORT = '0', SEEDS, ROLLCALL_CLUSTER, ROLLCALL_KEY } = process.env
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS, keys: ROLLCALL_KEY })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const ledger = ownershipByLease(cluster, ['m0', 'm1', 'm2'])
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
@@ -20,9 +19,3 @@ setInterval(() => {
   owned = !owned
   console.log(owned ? 'owns the ledger' : 'no longer owns it')
 }, 5).unref()
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})

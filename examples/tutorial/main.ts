@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createPool, readMetadata } from './pool.ts'
 
-const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, NODE_ENV } = process.env
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080 } = process.env
 const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const httpPort = Number(HTTP_PORT)
 const cluster = new Cluster({
@@ -13,7 +13,7 @@ const cluster = new Cluster({
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
-  keys: ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined), // an empty key is refused
+  keys: ROLLCALL_KEY,
   metadata: { httpPort },
   readMetadata,
   leaveOn: ['SIGINT', 'SIGTERM'],
@@ -37,10 +37,4 @@ createServer((request, response) => {
 }).listen(httpPort, HOST)
 await cluster.start()
 console.log(NAME, 'is running')
-
-void cluster.closed.then((error) => {
-  if (error === undefined) return
-  console.error(error)
-  process.exit(1) // so that the supervisor restarts it
-})
 // #endregion

@@ -3,13 +3,13 @@ import { fork } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { Agent, get } from 'node:http'
-import { createServer } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { runRolloutTest } from '../examples/http-rollout.ts'
-import { LIMIT_MS, output, pack, Project, run } from '../package/packed.ts'
+import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
@@ -131,7 +131,7 @@ async function launch(program, env = {}) {
     const [response] = await once(get({ host: HOST, port, path, agent }), 'response')
     return text(response)
   }
-  return { peer, child, ended, request, logged: () => errors }
+  return { peer, child, ended, port, request, logged: () => errors }
 }
 
 describe.each([
@@ -170,6 +170,18 @@ describe.each([
     child.send('drained')
     await slow
     await refusal(request)
+    expect(await ended).toEqual({ status, errors: '' })
+  })
+
+  it('leaves and exits beside a connection that sends nothing', { timeout: 60_000 }, async () => {
+    const { peer, child, ended, port } = await launch(program)
+    child.send('continue')
+    await once(peer, 'join')
+    const silent = connect(port, HOST).on('error', () => {})
+    await once(silent, 'connect')
+    child.kill('SIGTERM')
+    child.send('drained')
+    expect((await once(peer, 'leave'))[1]).toBe('left')
     expect(await ended).toEqual({ status, errors: '' })
   })
 
@@ -212,11 +224,6 @@ describe.each([
     expect(await ended).toEqual({ status: 1, errors: expect.stringContaining(code) })
     expect(peer.stats().received.packets).toBe(0)
   })
-})
-
-it.each(['fastify.mjs', 'express.cjs', 'main.js'])('%s does not run without a key in production', async (program) => {
-  const { code, out, errors } = await run(project.folder, 'env', 'NODE_ENV=production', process.execPath, program)
-  expect([code, out + errors]).toEqual([1, expect.stringContaining('npx rollcall key')])
 })
 
 it('the NestJS recipe does not drain a member that a test never started', { timeout: 60_000 }, async () => {

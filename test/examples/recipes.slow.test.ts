@@ -63,31 +63,22 @@ describe.each(RECIPES)('$path', (recipe) => {
     expect(await sim.call('m0', (program) => program.join())).toMatchObject({ joined: true, size: 2 })
   })
 
-  if (recipe.keys !== undefined) {
-    it('does not run without a key in production', async () => {
-      await expect(simulate(recipe, { NODE_ENV: 'production', ROLLCALL_KEY: undefined })).rejects.toThrow(
-        'rollcall key',
-      )
-    })
-  }
+  if (recipe.keys === undefined) return
 
-  // It listens on all interfaces.
-  if (recipe === DEPLOY) return
-
-  it('exits with 1 after a fatal error, even if unhandled rejections are only logged', () => {
-    const entry = save(`import { Cluster as Real } from 'rollcall'
-      process.on('unhandledRejection', console.warn)
-      class Cluster extends Real {
-        constructor(options) {
-          super({ ...options, seeds: [] })
-          const value = Promise.resolve(new Error('a fatal error'))
-          Object.defineProperty(this, 'closed', { value })
-        }
+  it.each([
+    ['a key', { ROLLCALL_SEEDS: '127.0.0.1', UDP_PORT: '0' }, 'npx rollcall key'],
+    ['seeds', { ROLLCALL_SEEDS: '', UDP_PORT: '7390', ROLLCALL_KEY: ORDINARY_KEY }, 'seeds: []'],
+  ])('exits with 1 on a network without %s', (_, variables, remedy) => {
+    // The recipe's HTTP server must not listen on a network.
+    const entry = save(`import { Server } from 'node:net'
+      const { listen } = Server.prototype
+      Server.prototype.listen = function (...given) {
+        return listen.call(this, 0, '127.0.0.1', given.find((each) => typeof each === 'function'))
       }
-      ${sourceOf(recipe.path).replace(/import \{ Cluster,?/, 'import {')}`)
-    const options = { env: { ...ENV, UDP_PORT: '0', HTTP_PORT: '0' }, encoding: 'utf8', timeout: 30_000 }
-    const { status, stderr } = spawnSync(process.execPath, [entry, 'a', '0'], options)
-    expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining('a fatal error') })
+      await import('${pathToFileURL(join(ROOT, recipe.path)).href}')`)
+    const env = { HOST: '0.0.0.0', HTTP_PORT: '0', ...variables }
+    const { status, stderr } = spawnSync(process.execPath, [entry], { env, encoding: 'utf8', timeout: 30_000 })
+    expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(remedy) })
   })
 })
 

@@ -134,3 +134,18 @@ it.each([...CALLERS, ...OTHERS])(
     expect(sim.process('server').signal ?? sim.process('server').exitCode).toBeOneOf([0, 143, 'SIGTERM'])
   },
 )
+
+it.each([...CALLERS, ...OTHERS, { path: 'examples/guide/store-server.mjs' }])(
+  '$path leaves and exits beside a connection that sends nothing',
+  async (server) => {
+    await using scene = await start(server)
+    const { sim } = scene
+    const cluster = sim.cluster('server')
+    await sim.call('client', () => void connect(8080, 'server').on('error', () => {}))
+    await sim.run(97)
+    sim.signal('server', 'SIGTERM')
+    await sim.runUntil(() => sim.hasEnded('server'), { withinMs: 20_000 })
+    expect(cluster.state).toBe('closed')
+    expect(sim.process('server').signal ?? sim.process('server').exitCode).toBeOneOf([0, 143, 'SIGTERM'])
+  },
+)

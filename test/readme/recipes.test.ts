@@ -47,14 +47,16 @@ describe.each(recipes)('The recipe in $path', ({ code }) => {
     expect(code).toMatch(/\.on\('warning', \(warning\) => console\.warn\(.*warning\.message/)
   })
 
-  // A rejection would not end a process that logs unhandled ones, as PM2 and Next.js do.
-  it('fails if its cluster closes with an error', () => {
-    const [, handler = ''] = /void \w+\.closed\.then\(\(error\) =>([^]*)/.exec(code) ?? []
-    expect(handler).toMatch(/fail\(error\)|console\.error\(error.*\s+process\.exit(?:\(1\)|Code = 1)/)
+  it('leaves a fatal error uncaught, or exits', () => {
+    expect(code).not.toMatch(/\.closed\b|cluster\.on\('(?:error|close)', (?!fail)/)
   })
 
-  it('finishes loading while its cluster runs', () => {
-    expect(code).not.toMatch(/await \w+\.closed/)
+  it('lets no error of start() pass but an interruption', () => {
+    expect(code).not.toMatch(/^ +\(\) => \{\},/m)
+  })
+
+  it('gives the drain of its server a deadline', () => {
+    expect(code.includes('closeAllConnections()')).toBe(/(?:server|app|io)\.close\(|onModuleDestroy/.test(code))
   })
 
   it('reads the name of its cluster from the variable that the commands read', () => {
@@ -70,15 +72,6 @@ it.each(recipes.filter(({ code }) => code.includes('ROLLCALL_SEEDS')))(
   'The recipe in $path reads its key as well as its seeds',
   ({ path, code }) => {
     expect(code).toMatch(path === 'examples/key-file.ts' ? /keys: .*readFile/ : /keys(?::| =) .*ROLLCALL_KEY/)
-  },
-)
-
-it.each(recipes.filter(({ code }) => code.includes('ROLLCALL_KEY')))(
-  'The recipe in $path demands its key in production',
-  ({ code }) => {
-    expect(code).toMatch(
-      /ROLLCALL_KEY = ''|ROLLCALL_KEY \?\? \(NODE_ENV === 'production' \? ''|'production' && !ROLLCALL_KEY\) fail/,
-    )
   },
 )
 

@@ -20,8 +20,8 @@ function write(path: string, source: string): void {
   writeFileSync(path, source)
 }
 
-function launch(args: readonly string[], ROLLCALL_KEY?: string) {
-  const env = { ...process.env, ...ENV, ROLLCALL_KEY }
+function launch(args: readonly string[], ROLLCALL_KEY?: string, more: object = {}) {
+  const env = { ...process.env, ...ENV, ROLLCALL_KEY, ...more }
   const child = spawn(process.execPath, args, { env, timeout: LIMIT_MS, killSignal: 'SIGKILL' })
   process.on('exit', () => child.kill('SIGKILL'))
   const ended = Promise.all([once(child, 'close'), text(child.stdout), text(child.stderr)])
@@ -31,8 +31,8 @@ function launch(args: readonly string[], ROLLCALL_KEY?: string) {
   }
 }
 
-async function expectFailure(args: readonly string[], remedy: RegExp): Promise<void> {
-  const { status, output } = await launch(args).ended
+async function expectFailure(args: readonly string[], remedy: RegExp, env: object = {}): Promise<void> {
+  const { status, output } = await launch(args, undefined, env).ended
   assert.equal(status, 1, output)
   assert.match(output, remedy)
 }
@@ -56,7 +56,7 @@ await peer.start()
 
 const built = await launch(build, ORDINARY_KEY).ended
 assert.equal(built.status, 0, built.output)
-await expectFailure(serve, /npx rollcall key/)
+await expectFailure(serve, /npx rollcall key/, { ROLLCALL_SEEDS: '' })
 assert.equal(peer.stats().received.packets, 0)
 
 const server = launch(serve, ORDINARY_KEY)

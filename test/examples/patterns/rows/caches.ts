@@ -6,7 +6,8 @@ import type { Pattern } from '../pattern.ts'
 import { pick } from '../run.ts'
 import { isolate } from '../scenarios.ts'
 
-const KEYS = ['tea', 'milk', 'rice', 'salt', 'oats', 'figs']
+const LOST_REPLY = new Error('the write is committed, but its reply is lost')
+const KEYS = ['tea', 'milk', 'rice', 'salt', 'oats', 7]
 const QUERY_MS = 300
 const TTL_MS = 60_000
 const REFRESH_MS = 300_000
@@ -39,7 +40,10 @@ export const invalidated: Pattern = {
     return async (host) => {
       const database = {
         get: (key) => query(writes.get(key).length),
-        set: async (key) => void writes.get(key).push({ atMs: run.now, host }),
+        async set(key) {
+          writes.get(key).push({ atMs: run.now, host })
+          if (Math.random() < 0.3) throw LOST_REPLY
+        },
       }
       const cache = await evaluate(code, { cluster: host.cluster, database }, '{ read, write }')
       run.every(host, 400, () => Promise.all(KEYS.map((key) => check(cache, key, host))))
@@ -47,17 +51,28 @@ export const invalidated: Pattern = {
         if (run.isEnding) return
         // The second write can overtake the load that the first has caused.
         const key = pick(KEYS)
-        await cache.write(key)
+        const write = () => cache.write(key).catch((error) => error === LOST_REPLY || Promise.reject(error))
+        await write()
         await sleep(QUERY_MS)
-        if (host.cluster.state === 'running') await cache.write(key)
+        if (host.cluster.state === 'running') await write()
       })
     }
   },
   mistakes: {
     'caches the result of a load': {
-      edit: [/function read([^]*)cache\.set\(key, loading\)/, 'async function read$1cache.set(key, await loading)'],
+      edit: [/function read([^]*)cache\.set\(id, loading\)/, 'async function read$1cache.set(id, await loading)'],
       steps: [],
       finds: /serves a value of \w+ that was replaced/,
+    },
+    'invalidates only after a write that resolves': {
+      edit: ['} finally {', '} finally {}\n{'],
+      steps: [],
+      finds: /serves a value of \w+ that was replaced/,
+    },
+    'keeps a number as its key': {
+      edit: ['id = String(key)', 'id = key'],
+      steps: [],
+      finds: /serves a value of 7 that was replaced/,
     },
     'ignores gaps': {
       edit: [/changes\.on\('gap'.*/, ''],
