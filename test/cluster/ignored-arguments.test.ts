@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Cluster, ownersOf } from '../../src/index.ts'
+import { Cluster, ownersOf, prometheusText } from '../../src/index.ts'
 import { ORDINARY_KEY } from '../ordinary.ts'
 import { FakeSurroundings } from './fakes.ts'
 import { Town } from './virtual-clusters.ts'
@@ -16,6 +16,7 @@ const MISTAKES = {
   'on(event, handler)': (cluster) => cluster.on('join', handler, { signal }),
   'once(event, handler)': (cluster) => cluster.topic('t').once('gap', handler, { signal }),
   concurency: (cluster) => cluster.topic('t').subscribe(handler, { concurency: 1 }),
+  lables: (cluster) => prometheusText(cluster.stats(), { lables: { zone: 'a' } }),
   AbortSignal: (cluster) => ownersOf(cluster.members(), 'key', signal),
 }
 
@@ -23,6 +24,18 @@ describe('An argument that would be ignored', () => {
   it.each(Object.entries(MISTAKES))('is refused: %s', async (named, call) => {
     const refusal = { code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(named) }
     await expect(async () => call(new Cluster({}, new FakeSurroundings()))).rejects.toMatchObject(refusal)
+  })
+
+  it('rejects publish(), which delivers nothing', async () => {
+    const town = new Town()
+    const [sender, receiver] = await town.members(2)
+    const heard = []
+    receiver.topic('orders').subscribe((data) => heard.push(data))
+    const { publish } = sender.topic('orders')
+    await expect(publish('paid', { id: 7 })).rejects.toThrow('publish(data) takes no further argument')
+    await town.settled(Promise.all(['a', 'b'].map(publish)))
+    await town.run(1000)
+    expect(heard).toEqual(['a', 'b'])
   })
 
   it('is no mistake if it is undefined, or what map() adds', async () => {
