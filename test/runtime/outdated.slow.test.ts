@@ -65,6 +65,15 @@ describe.each([
     expect([cluster.joined, cluster.peers()]).toEqual([false, []])
   })
 
+  it('as the only seed does not count as a join, even if it lists a current member that is gone', async () => {
+    const town = new Town()
+    const old = await startOld(town, features)
+    const gone = await town.insider(old)
+    gone.answers = false
+    const cluster = town.make('new', { seeds: [old.self.address] })
+    expect([old.size, await town.settled(cluster.start())]).toEqual([2, { joined: false, size: 1 }])
+  })
+
   it('as the only seed fails a start that requires one', async () => {
     const town = new Town()
     const old = await startOld(town, features)

@@ -6,7 +6,6 @@ import { parseSeed } from '../seeds.ts'
 
 const TYPE = 'rollcall-peers'
 const FORMAT = 1
-const HEADER = `{"type":"${TYPE}"`
 
 export const SAVED_PEERS_LIMIT = 32
 
@@ -38,7 +37,8 @@ export function parsePeers(cluster: string, contents: string): FileContents {
   const text = contents.trim()
   if (text === '') return { peers: [] }
   const json = parseJson(text)
-  if (json === undefined && beginsWithHeader(text)) return { peers: [], problem: 'is damaged' }
+  if (json === undefined && beginsWithHeaderOf(cluster, text)) return { peers: [], problem: 'is damaged' }
+  if (json === undefined) return foreign('is not a file of saved peers of this cluster')
   if (!isObject(json) || json['type'] !== TYPE) return foreign('is not a file of saved peers')
   const { format, cluster: owner, peers: entries } = json
   if (typeof format === 'number' && format > FORMAT) return foreign(`has format ${format}, which needs a later release`)
@@ -64,9 +64,11 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Also true if truncation or zero-filled blocks have left only a part of the header. */
-function beginsWithHeader(text: string): boolean {
-  return HEADER.startsWith(text.replaceAll(/[\s\0]/g, '').slice(0, HEADER.length))
+/** Also true if truncation or zero-filled blocks have left only a part of that header. */
+function beginsWithHeaderOf(cluster: string, text: string): boolean {
+  const compact = (json: string): string => json.replaceAll(/[\s\0]/g, '')
+  const header = compact(JSON.stringify({ type: TYPE, format: FORMAT, cluster }).slice(0, -1))
+  return header.startsWith(compact(text).slice(0, header.length))
 }
 
 function peerOf(entry: unknown): SavedPeer | undefined {

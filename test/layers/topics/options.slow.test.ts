@@ -192,12 +192,9 @@ it.each([undefined, { concurrency: 1 }])(
   },
 )
 
-it('An unknown option gets a warning, and a wrong value an error', async () => {
+it('An unknown option or a wrong value is an error', async () => {
   await using world = await started(1)
-  world.topicOf('m0').subscribe(() => {}, { queue: 'workers', concurrency: '4' })
-  await world.sim.run(1)
-  expect(world.warnings).toEqual([expect.stringMatching(/ignores "queue"/)])
-  for (const options of [{ concurrency: 0 }, { signal: 'abort' }, { local: 'maybe' }])
+  for (const options of [{ queue: 'workers' }, { concurrency: 0 }, { signal: 'abort' }, { local: 'maybe' }])
     expect(() => world.topicOf('m0').subscribe(() => {}, options)).toThrow(
       expect.objectContaining({ code: 'ROLLCALL_OPTIONS' }),
     )

@@ -144,8 +144,8 @@ describe('seedsFile', () => {
 
   it.each([
     ['another name', formatPeers('other', [])],
-    ['another name', formatPeers('other', []).slice(0, -4)],
-    ['format 2', '{ "type": "rollcall-peers", "format": 2, "pe'],
+    ['of this cluster', formatPeers('other', []).slice(0, -4)],
+    ['of this cluster', '{ "type": "rollcall-peers", "format": 2, "pe'],
     ['not a file of saved peers', 'export default { "type": "rollcall-peers" }'],
     ['format 2', '{ "type": "rollcall-peers", "format": 2 }'],
     ['not a file of saved peers', '{ "name": "my-service" }'],

@@ -35,7 +35,11 @@ describe('A passing property', () => {
       sometimes: { removal: hasRemoved },
       finally: { healed: async (sim) => expect(hasRemoved(sim)).toBe(false) },
     })
-    const calls = { made: payloads.length, succeeded: payloads.filter((payload) => payload === 'good').length }
+    const calls = {
+      made: payloads.length,
+      succeeded: payloads.filter((payload) => payload === 'good').length,
+      unsettled: 0,
+    }
     expect(coverage).toEqual({
       runs: 2,
       faults: { partition: 2 },

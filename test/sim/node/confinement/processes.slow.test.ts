@@ -73,6 +73,8 @@ it("A reference from before the simulator's import reads real files, but deletes
   const refused = [
     "rmSync('scratch', { recursive: true })",
     'unlinkSync(kept)',
+    "mkdirSync('logs')",
+    "writeFileSync('pid', '1')",
     "writeFile(kept, '', () => {})",
     'promises.unlink(kept)',
     "promises.writeFile(kept, '')",
@@ -83,11 +85,4 @@ it("A reference from before the simulator's import reads real files, but deletes
       console.log(await new Simulation({ seed: 1, members: 1, service }).run(13).then(() => 'ran', ({ code }) => code))
     console.log(String(await early.promises.readdir('scratch')), early.readFileSync(kept, 'utf8'))`)
   expect(stdout).toBe(`${'SIMULATION_OUTSIDE\n'.repeat(refused.length)}${'ran\n'.repeat(allowed.length)}kept kept\n`)
-})
-
-it.each(["mkdirSync('logs')", "writeFileSync('pid', '1')"])('An early reference warns of %s', (use) => {
-  expect(runTest(`await new Simulation({ seed: 1, members: 1, service: () => early.${use} }).run(13)`)).toMatchObject({
-    status: 0,
-    stderr: expect.stringMatching(/changes a real file.*first import/),
-  })
 })
