@@ -156,12 +156,21 @@ describe('--key-file', () => {
     expect([status, warnings.includes('ROLLCALL_KEY')]).toEqual(['passed', false])
   })
 
-  it.each(['check', 'members', 'history'])('means no keys if it is empty, and %s says so once', async (command) => {
+  it.each(['check', 'members', 'history'])('is refused by %s if it is empty', async (command) => {
     const { seed } = await started('api-1')
     const file = keyFile()
     writeFileSync(file, '\n')
-    const { errors } = await rollcall(command, seed, '--cluster', 'shop', '--key-file', file, '--patience', '300ms')
-    expect(errors.match(/key file is empty, so this command sends\s+plaintext/g)).toHaveLength(1)
+    const { status, errors } = await rollcall(
+      command,
+      seed,
+      '--cluster',
+      'shop',
+      '--key-file',
+      file,
+      '--patience',
+      '300ms',
+    )
+    expect([status, errors]).toEqual(['usage', expect.stringMatching(/--key-file[^]*an\s+empty\s+value/)])
   })
 
   it.runIf(HAS_POSIX_FILES)('is not read beyond 1 MiB', async () => {

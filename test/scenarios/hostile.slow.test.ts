@@ -258,10 +258,13 @@ describe('R2 A list of the largest records', () => {
     const longest = (prefix: string): string => prefix.padEnd(96, 'n')
     const address = { host: '2001:db8:1111:2222:3333:4444:5555:6666', port: 65_535 }
     const names = Array.from({ length: 40 }, (_, index) => longest(`r${index}`))
+    // The feature bits, no keys, and a binary that fills the rest.
+    const tail = new Uint8Array(TAIL_LIMIT)
+    tail.set([0x94, 0, 0xcd, 0x01, 0x3f, 0xc0, 0xc4, TAIL_LIMIT - 8])
     // Every fourth is as large as can be, the others leave all kinds of room on a page.
     const records = names.map((name, index): Update => {
       const known = claim(name, { state: index % 4 === 0 ? 'suspect' : 'alive', metadata: textOf(index % 4 === 0 ? 509 : 12 * index), address: { ...address, port: address.port - index } })
-      return { claim: { ...known, tail: new Uint8Array(TAIL_LIMIT).fill(1) }, accuser: index % 4 === 0 ? longest('accuser') : undefined, refused: false }
+      return { claim: { ...known, tail }, accuser: index % 4 === 0 ? longest('accuser') : undefined, refused: false }
     })
     expect(Math.max(...records.map((each) => CODEC.encodeUpdate(each).length))).toBeGreaterThan(UPDATE_LIMIT - 12)
     // Nobody is there to answer for them, so the first member gets them as the list of its seed.

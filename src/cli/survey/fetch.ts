@@ -42,7 +42,7 @@ export async function prepareSurvey(
 ): Promise<((subject?: Subject) => Promise<Survey | undefined>) | undefined> {
   const report = (text: string): void => printWrapped(errors, [escaped(text)])
   const given = seedsOf(operands, values.discover).map(seedOf)
-  const shared = sharedOf(values, errors)
+  const shared = sharedOf(values)
   const { cluster, discover, keys } = blaming(`--discover ${values.discover}`, () =>
     resolveOptions({ ...shared, discover: values.discover }),
   )
