@@ -78,7 +78,7 @@ export function localRequestsContract(driver: ContractDriver): void {
         }
         const { callee, ask } = await start({ readMessage })
         callee.on('message', ({ data, reply }) => reply(data === 1 ? 'text' : data * 10))
-        expect(await codeOf(ask('text', { timeoutMs: 50 }))).toBe('ROLLCALL_TIMEOUT')
+        expect(await codeOf(ask('text'))).toBe('ROLLCALL_REMOTE')
         expect(await codeOf(ask(0))).toBe('ROLLCALL_MESSAGE')
         expect(await world.settle(ask(1))).toBe(21)
       })
@@ -98,14 +98,14 @@ export function localRequestsContract(driver: ContractDriver): void {
         expect(await world.settle(early)).toBe('early')
       })
 
-      it('times out if the handler throws, which is an uncaught error', async () => {
+      it('rejects if the handler throws, which is an uncaught error', async () => {
         const { callee, ask } = await start()
         const error = new Error('broken handler')
         callee.on('message', ({ data, reply }) => {
           if (data === 'throw') throw error
           reply(data)
         })
-        expect(await codeOf(ask('throw', { timeoutMs: 200 }))).toBe('ROLLCALL_TIMEOUT')
+        expect(await codeOf(ask('throw'))).toBe('ROLLCALL_REMOTE')
         expect(await world.settle(ask('next'))).toBe('next')
         expect(world.uncaught).toEqual([error])
       })

@@ -11,6 +11,7 @@ import { contract } from './contract.ts'
 import { furtherContract } from './edge-cases.ts'
 import { leaseContract } from './lease.ts'
 import { localRequestsContract } from './local-requests.ts'
+import { methodsContract } from './methods.ts'
 import { poolContract } from './pool.ts'
 import { messagesContract } from './messages.ts'
 import { presenceContract } from './presence.ts'
@@ -96,6 +97,7 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   furtherContract(driver)
   messagesContract(driver)
   localRequestsContract(driver)
+  methodsContract(driver)
   poolContract(driver)
   topicsContract(driver)
   presenceContract(driver)

@@ -6,6 +6,7 @@ import { contextContract } from '../contract/context.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
 import { leaseContract } from '../contract/lease.ts'
 import { localRequestsContract } from '../contract/local-requests.ts'
+import { methodsContract } from '../contract/methods.ts'
 import { poolContract } from '../contract/pool.ts'
 import { messagesContract } from '../contract/messages.ts'
 import { presenceContract } from '../contract/presence.ts'
@@ -77,6 +78,7 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   furtherContract(driver)
   messagesContract(driver)
   localRequestsContract(driver)
+  methodsContract(driver)
   poolContract(driver)
   topicsContract(driver)
   presenceContract(driver)

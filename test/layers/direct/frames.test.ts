@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest'
-import { decodeFrame, encodeFrame, frameCost } from '../../../src/layers/direct/frames.ts'
+import {
+  CANCEL_LIMIT,
+  decodeCancel,
+  decodeFrame,
+  encodeCancel,
+  encodeFrame,
+  frameCost,
+} from '../../../src/layers/direct/frames.ts'
 import { costOf } from '../../../src/layers/streams/channel.ts'
 
 const data = Uint8Array.of(0xc0)
@@ -8,9 +15,11 @@ const asker = '0011223344556677'
 it.each([
   ['00c0', { type: 'send', data }],
   ['01ffeeddccbbaac0', { type: 'ask', number: 0xffee_ddcc_bbaa, data }],
-  [`02000000000001${asker}c0`, { type: 'reply', number: 1, asker, data }],
-  [`03000000000001${asker}c0`, { type: 'reply-all', number: 1, asker, data }],
+  [`02000000000001${asker}c0`, { type: 'reply', number: 1, asker, isFailure: false, data }],
+  [`03000000000001${asker}c0`, { type: 'reply-all', number: 1, asker, isFailure: false, data }],
   ['04c0', { type: 'end', data }],
+  ['05ffeeddccbbaa0474616b65c0', { type: 'ask', number: 0xffee_ddcc_bbaa, method: 'take', data }],
+  [`06000000000001${asker}c0`, { type: 'reply', number: 1, asker, isFailure: true, data }],
 ])('The frame %s has the documented format, and is ignored if its header is truncated', (hex, frame) => {
   const bytes = encodeFrame(frame)
   expect([Buffer.from(bytes).toString('hex'), decodeFrame(bytes), costOf(bytes)]).toEqual([
@@ -22,5 +31,13 @@ it.each([
 })
 
 it('A frame of an unknown type is ignored', () => {
-  expect(decodeFrame(new Uint8Array(32).fill(5))).toBeUndefined()
+  expect(decodeFrame(new Uint8Array(32).fill(7))).toBeUndefined()
+  expect(decodeCancel(new Uint8Array(7).fill(1))).toBeUndefined()
+})
+
+it('A cancellation has the documented format, and is read up to its limit', () => {
+  const bytes = encodeCancel([1, 0xffee_ddcc_bbaa])
+  expect(Buffer.from(bytes).toString('hex')).toBe('00000000000001ffeeddccbbaa')
+  expect([decodeCancel(bytes), decodeCancel(bytes.subarray(0, -1))]).toEqual([[1, 0xffee_ddcc_bbaa], [1]])
+  expect(decodeCancel(new Uint8Array(100_000))).toHaveLength(CANCEL_LIMIT)
 })

@@ -5,10 +5,6 @@ import { ordinaryOptions, podNames } from '../../ordinary.ts'
 const NAMES = podNames(3)
 const [CALLER, PEER] = NAMES
 
-const refuse = () => {
-  throw new TypeError('unknown type')
-}
-
 describe.each([false, true])('The timeout of a request, with thread: %s', (thread) => {
   async function started(peerOptions = {}, shared = {}) {
     const options = (name) => ({ ...ordinaryOptions(name), thread, ...shared, ...(name === PEER && peerOptions) })
@@ -22,7 +18,6 @@ describe.each([false, true])('The timeout of a request, with thread: %s', (threa
 
   it.each([
     ['has no handler', {}, false],
-    ['refuses it in readMessage', { readMessage: refuse }, true],
     ['hides the caller', { admit: ({ name }) => name !== CALLER }, true],
   ])('suggests no crash if the peer %s', async (_, options, replies) => {
     const sim = await started(options)
@@ -31,15 +26,25 @@ describe.each([false, true])('The timeout of a request, with thread: %s', (threa
       const askedAt = sim.now
       const { code, message } = await failureOf(sim, CALLER, { timeoutMs })
       expect(code).toBe('ROLLCALL_TIMEOUT')
-      expect(message).toMatch(/has received the request.*handler.*readMessage.*admit/)
+      expect(message).toMatch(/has received the request.*handler.*admit/)
       expect(message).not.toMatch(/crash/)
       expect(sim.now - askedAt).toBeCloseTo(timeoutMs ?? 1000, -1)
     }
   })
 
-  it('names readMessage for a request to the member itself', async () => {
-    const { message } = await failureOf(await started({ readMessage: refuse }), PEER, { local: true })
-    expect(message).toMatch(/this member.*handler.*readMessage/)
+  it('names the handler for a request to the member itself', async () => {
+    const { message } = await failureOf(await started(), PEER, { local: true })
+    expect(message).toMatch(/this member.*handler/)
+  })
+
+  it('names the method, and does not blame a missing reply()', async () => {
+    const sim = await started()
+    sim
+      .cluster(PEER)
+      .method('reset')
+      .handle(() => new Promise(() => {}))
+    const failure = sim.settle(sim.cluster(CALLER).method('reset').call(PEER, 1))
+    await expect(failure).rejects.toThrow(/not replied to "reset" within 1000 ms: it has received.*its handler is slow/)
   })
 
   it.each([7, 613])('suggests a crash after %i ms without an acknowledgement', async (timeoutMs) => {
