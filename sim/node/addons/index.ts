@@ -4,7 +4,7 @@
  * - jobs.ts holds back the next event until a job has called back, and recognizes listeners, which never finish.
  * - callbacks.ts runs an addon's callbacks on the host that asked for them.
  * - ordering.ts delivers the results of exported functions in the order of their calls.
- * - databases.ts and sharp.ts warn if an addon bypasses a host's disk.
+ * - sharp.ts keeps that addon from the developer's files, as the guard does for databases.
  */
 import { handleAddonResources } from '../../service/guard/resources.ts'
 import { mainProcess } from '../../service/main-process.ts'
@@ -12,7 +12,6 @@ import { runHandler } from '../../service/owner.ts'
 import { replace } from '../answers.ts'
 import { NodeModule } from '../realms.ts'
 import { trackResource } from './callbacks.ts'
-import { watchDatabases } from './databases.ts'
 import { orderResults } from './ordering.ts'
 import { watchSharp } from './sharp.ts'
 
@@ -29,8 +28,6 @@ export function patchAddons(): void {
 
 function patchAddon(module: NodeJS.Module, file: string): void {
   runHandler(() => {
-    // First, since it may replace the exports.
-    watchDatabases(module, file)
     for (const patch of [orderResults, watchSharp]) patch(Object(module.exports) as object, file)
   })
 }

@@ -11,6 +11,7 @@ import https from 'node:https'
 import net from 'node:net'
 import { types } from 'node:util'
 import { packageOf } from '../../service/guard/caller.ts'
+import { isLayer } from '../../service/guard/patch.ts'
 import { warnOnce } from '../../service/guard/warn.ts'
 import { checkAfterRuns } from '../../service/guard/watch.ts'
 import { isPatch } from '../answers.ts'
@@ -60,7 +61,8 @@ export function checkSharedClasses(): void {
 
 /** Undefined unless the function comes from a program: the test may patch what it likes. */
 function authorOf(method: object): string | undefined {
-  if (scripts.size === 0 || isPatch(method) || Reflect.get(method, 'mock') !== undefined) return undefined
+  if (scripts.size === 0 || isPatch(method) || isLayer(method) || Reflect.get(method, 'mock') !== undefined)
+    return undefined
   // A proxy has no source text.
   if (types.isProxy(method)) return 'A program or the test'
   const text = Function.prototype.toString.call(method)

@@ -4,6 +4,7 @@ import dns from 'node:dns'
 import { EventEmitter } from 'node:events'
 import fs from 'node:fs'
 import net from 'node:net'
+import { markSimulated } from '../../service/guard/real-streams.ts'
 import { isVisit, leaveVisit } from '../../service/owner.ts'
 import { presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { FileHandle } from '../fs/handle.ts'
@@ -38,6 +39,7 @@ export function trackObjects(): void {
     const isFile = files.some(inherits)
     // It would open its file in a later tick.
     if (isFile) refuseDirectCall('a stream class of node:fs')
+    if (isFile && presentNode() !== undefined) markSimulated(self as object)
     if (isFile || sockets.some(inherits)) recordMaker(self as object)
     return Reflect.apply(original, self, given)
   })

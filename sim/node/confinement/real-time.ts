@@ -2,10 +2,10 @@
 import timers from 'node:timers'
 import timerPromises from 'node:timers/promises'
 import { testActivity } from '../../service/activity.ts'
-import { presentCondition, warnInCondition } from '../../service/guard/conditions.ts'
+import { warnInCondition } from '../../service/guard/conditions.ts'
 import { findGuards } from '../../service/guard/guards.ts'
 import { warnOnce } from '../../service/guard/warn.ts'
-import { presentOwner } from '../../service/owner.ts'
+import { presentCondition, presentOwner } from '../../service/owner.ts'
 import { replace } from '../answers.ts'
 import { isCalledByProgram } from './direct.ts'
 

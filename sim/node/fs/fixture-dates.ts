@@ -1,12 +1,11 @@
 /** Tells a date that the test has given a real file from one that depends on the checkout. */
 import type fs from 'node:fs'
 import { WALL_CLOCK_AT_START_MS } from '../../machine/clock.ts'
+import { TEST_STARTED_MS } from '../../service/guard/real-files.ts'
 import { warnOutside } from '../../service/guard/warn.ts'
 
 type Stats = fs.Stats | fs.BigIntStats
 
-/** Of the process, so that a search's workers agree. */
-const TEST_STARTED_MS = Date.now() - 1000 * process.uptime()
 /** Some file systems round their times. */
 const PRECISION_MS = 2000
 

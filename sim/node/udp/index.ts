@@ -1,5 +1,6 @@
 /** `node:dgram` on simulated hosts. Sockets are Node's own, with their argument checks, events and errors; only the handle is replaced. */
 import dgram from 'node:dgram'
+import { markSimulated } from '../../service/guard/real-streams.ts'
 import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { recordMaker } from '../confinement/objects.ts'
@@ -60,6 +61,7 @@ function createSocket(
   const { lookup } = real
   state.handle = Object.assign(handle, { lookup: (...args: unknown[]) => withOwnLookup(node, () => lookup(...args)) })
   real.close()
+  markSimulated(socket)
   recordMaker(socket)
   recordOrigin(socket, 'The socket was opened')
   return isAborted ? socket.close() : socket

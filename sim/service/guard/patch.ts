@@ -23,6 +23,11 @@ function isApplied(wrap: Wrap, top: unknown): boolean {
   return layer !== undefined && (layer.wrap === wrap || isApplied(wrap, layer.below))
 }
 
+/** Whether {@link patch} has installed this function. */
+export function isLayer(value: object): boolean {
+  return layers.has(value)
+}
+
 /** Wraps an own property, if there is one. It keeps its flags, and an accessor stays an accessor. */
 export function patch(holder: object, name: string, wrap: Wrap): Undo {
   const before = Object.getOwnPropertyDescriptor(holder, name)
@@ -43,11 +48,16 @@ export function patch(holder: object, name: string, wrap: Wrap): Undo {
   }
 }
 
+/** A check returns this if it has answered the call itself. */
+export const ANSWERED: unique symbol = Symbol('answered')
+
 /** The same function or class, except that `check` sees the arguments first and may throw. */
-export function checked(original: object, check: (given: readonly unknown[], entry: Entry) => void): object {
+export function checked(
+  original: object,
+  check: (given: readonly unknown[], entry: Entry, self?: unknown) => unknown,
+): object {
   function apply(target: () => unknown, self: unknown, given: unknown[]): unknown {
-    check(given, apply)
-    return Reflect.apply(target, self, given)
+    return check(given, apply, self) === ANSWERED ? undefined : Reflect.apply(target, self, given)
   }
   function construct(target: () => unknown, given: unknown[], maker: () => unknown): object {
     check(given, construct)

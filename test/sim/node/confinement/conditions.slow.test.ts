@@ -46,7 +46,9 @@ describe('Without rollcall/sim/node, a final condition', () => {
 describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simulatesNode) => {
   if (simulatesNode) answersNode()
 
-  it.each(Object.entries(CLOCKS))('warns once of %s', async (api, read) => {
+  const realClocks = Object.entries(CLOCKS).filter(([api]) => !(simulatesNode && /^(?:new )?Date/.test(api)))
+
+  it.each(realClocks)('warns once of %s', async (api, read) => {
     await using sim = new Simulation({ seed: 1, members: 2, service: () => ({ lock: { read } }) })
     await sim.run(13)
     const test = () => sim.service('m0').lock.read() !== undefined
@@ -56,7 +58,7 @@ describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simula
   })
 
   it('warns in a search, and in a final condition if the clocks are simulated', async () => {
-    const test = () => Date.now() > 0
+    const test = () => performance.now() > 0
     await checkProperty({
       ...SEARCH,
       service: () => ({}),
@@ -67,6 +69,25 @@ describe.each([false, true])('A condition (with rollcall/sim/node: %s)', (simula
     })
     const labels = simulatesNode ? ['"a"', '"b"', '"c"'] : ['"a"', '"b"']
     expect(warnings).toEqual(labels.map((label) => warningOf(label)))
+  })
+
+  it.runIf(simulatesNode)('judges a lease by the virtual date', async () => {
+    const service = () => ({ lease: { untilMs: Date.now() + 3_600_000 } })
+    const holders = (sim) => [...sim.services.values()].filter(({ lease }) => Date.now() < lease.untilMs)
+    const invariants = { 'one holder': (sim) => holders(sim).length <= 1 }
+    const { outcome } = await play({ seed: 1, members: 3, steps: [] }, { service, invariants })
+    expect([outcome.ok, warnings]).toEqual([false, []])
+  })
+
+  it.runIf(simulatesNode)('reads the virtual date after an await, and leaves the real one to the test', async () => {
+    const skews = []
+    const fresh = async (sim) => {
+      await sim.run(3137)
+      skews.push(...[Date.now(), new Date()].map((date) => date - sim.service('m0').now()))
+    }
+    await play({ seed: 1, members: 1, steps: [] }, { service: () => ({ now: Date.now }), finally: { fresh } })
+    expect([skews, warnings]).toEqual([[0, 0], []])
+    expect(Math.abs(Date.now() - performance.timeOrigin - performance.now())).toBeLessThan(60_000)
   })
 
   it("is silent about assertions, a host's clock and the test's handlers", async () => {
