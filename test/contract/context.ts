@@ -4,6 +4,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { type ContractDriver, type ContractWorld, stage } from './world.ts'
 
+/** Adding it gives a warning at once. */
+const TEXT_KEY = Buffer.from('a placeholder'.padEnd(32, '.'))
 const PATIENT = { probeIntervalMs: 1000, probeTimeoutMs: 500, suspicionFactor: 4 }
 const ONE_VOTER = { voters: ['a'], leaseMs: 1130 }
 
@@ -84,7 +86,7 @@ export function contextContract(driver: ContractDriver): void {
       await cause(['message'], () => b.send('a', 1))
       await cause(['message'], () => b.broadcast(1))
       await cause(['message'], () => void a.ask('a', 1, { local: true }).catch(() => {}))
-      await cause(['warning'], () => Reflect.apply(a.send, a, ['b', 1, 'surplus']))
+      await cause(['warning'], () => a.keys.add(TEXT_KEY))
       expectInStart('message', 'warning', 'topic', 'queued topic', 'presence')
     })
 
@@ -107,7 +109,7 @@ export function contextContract(driver: ContractDriver): void {
       const a = await started(PATIENT)
       a.on('warning', note('warning')).on('close', note('close'))
       a.presence.on('change', () => {
-        inRequest(() => Reflect.apply(a.send, a, ['b', 1, 'surplus']))
+        inRequest(() => a.keys.add(TEXT_KEY))
         tenant.enterWith('handler')
       })
       await cause(['warning'], () => a.presence.set('user', 1))

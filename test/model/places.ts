@@ -19,6 +19,9 @@ export interface Place {
   readonly isVirtual?: true
 }
 
+/** Adding it gives a warning at once. */
+const TEXT_KEY = Buffer.from('a placeholder'.padEnd(32, '.'))
+
 /** The outcome of a call that only leads to a place. */
 const ignore = (promise: Promise<unknown>): void => void promise.catch(() => {})
 
@@ -116,7 +119,7 @@ const HANDLERS: Record<string, Place> = {
     isVirtual: true,
   },
   'warning at the start': { ...AT_START, inside: 'warning', options: () => ({ seeds: '' }), isApart: true },
-  'warning within a call': { inside: 'warning', reach: ({ cluster }) => cluster.send(PEER, 1, 'surplus') },
+  'warning within a call': { inside: 'warning', reach: ({ cluster }) => cluster.keys.add(TEXT_KEY) },
   'warning within close()': {
     inside: 'warning',
     reach: steps(

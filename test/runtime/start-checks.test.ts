@@ -11,6 +11,7 @@ it.each([
   [{ seeds: '10.0.0.1' }, /no keys.*npx rollcall key.*host: "127.0.0.1".*sealing: "accept"/],
   [{ seeds: '10.0.0.1', before: addKey }, /does not use its keys.*setSealing\("require"\)/],
   [{ keys }, /seeds is unset or blank.*seeds: \[\]/],
+  [{ keys, seeds: '$(SEEDS)' }, /\$\(SEEDS\) contains a variable.*write its value/],
   [{ keys, observe: true }, /observer has no seeds.*seeds or discover/],
   [{ discover: 'machine' }, /would merge.*option cluster/],
 ])('names the remedy for %j', async (options, message) => {

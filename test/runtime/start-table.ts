@@ -84,6 +84,9 @@ export const ROWS = [
   // Seeds
   ...['', ' ', ',', ['']].map((blank) => [{ keys, seeds: blank }, NO_SEED]),
   [{ keys, host: 'api.internal' }, NO_SEED],
+  [{ keys, seeds: '${SEEDS}' }, NO_SEED],
+  [{ keys, seeds: 'provider=aws tag_key=role' }, NO_SEED],
+  [{ keys, seeds: '${SEED}, 10.0.0.1' }, ALL],
   [{ keys, host: LOOPBACK, observe: true, seeds: [] }, NO_SEED],
   [{ keys, seeds: [] }, ALL],
   [{ keys, seeds: () => [] }, ALL],

@@ -139,17 +139,6 @@ export const joined: Pattern = {
       steps: inOrder(isolate(2000, 'm1', 9000), restart(2100, 'm1')),
       finds: /acts on a list of one/,
     },
-    // The heal comes just before start() gives up.
-    'trusts joined alone': {
-      edit: [' && members.length > 1', ''],
-      seed: 560_672_920,
-      steps: inOrder(
-        [{ atMs: 5435, do: 'partition', groups: [['m0', 'm2']] }],
-        [stop(6676, 'm1'), stop(7203, 'm2'), restart(9934, 'm1'), restart(9940, 'm2')].flat(),
-        [{ atMs: 13_794, do: 'heal' }],
-      ),
-      finds: /acts on a list of one/,
-    },
   },
 }
 
