@@ -18,7 +18,7 @@ export interface RolloutOptions<S = undefined, M = unknown, D = unknown, P = unk
   readonly ready?: ((sim: Simulation<S, M, D, P, V>, host: string) => boolean | undefined) | undefined
   /**
    * The time from `SIGTERM` to `SIGKILL`, unless a step has its own. Default: 30,000, which after a plain `leave` is enforced
-   * only before the final conditions.
+   * only once the faults are over.
    */
   readonly graceMs?: number | undefined
 }

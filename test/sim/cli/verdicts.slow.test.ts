@@ -68,18 +68,28 @@ it('Every shard fits its outages to a wan program, as checkProperty does', () =>
 it('A swarm keeps the warnings of checkProperty, and then does not say that it passed', async () => {
   write(
     'warns.mjs',
-    `let sim
-    export default {
-      members: 2, faults: ['pause'], service: () => ({}), calls: ['right', 'wrong'],
-      onSimulation: (given) => { sim = given; sim.partition(['m0', 'm1'], []) },
-      call: (_, what) => what === 'right' || sim.pause('m0', 'a while'),
+    `export default {
+      members: 2, faults: ['pause'], service: () => ({}), rollout: {},
+      onSimulation: (sim) => sim.partition(['m0', 'm1'], []),
     }`,
   )
   const { status, output } = await merge(JSON.parse(swarm('--service warns.mjs --seeds 1..1 --json')))
   expect(status).toBe('passed')
-  expect(output).toContain('Warning: Some calls failed because they misused')
+  expect(output).toContain('Warning: The option rollout had no effect')
   expect(output).toMatch(/Warning: .*partition/)
   expect(output).toMatch(/No scenario failed, but see the warnings above\.\n$/)
+})
+
+it.each([
+  [{ changedPayload: '{} became {"id":1}' }, 'structuredClone'],
+  [{ arrayConditions: ['ready'] }, '"ready" returned an array'],
+  [{ hidPrograms: true }, 'top-level await'],
+  [{ calls: { made: 2, succeeded: 1, unsettled: { count: 1, example: 'a read' } } }, '1 call never settled'],
+])('A result of 0.16 that has only warned of %j is unproven', async (fields, text) => {
+  const old = JSON.parse(readFileSync(new URL('harsh-0.8.json', import.meta.url), 'utf8'))
+  const exercised = { sometimes: {}, hints: {}, addresses: {}, ...fields }
+  const result = await merge({ ...old, version: '0.16.0', subject: 'service', exercised })
+  expect(result).toMatchObject({ status: 'unproven', output: expect.stringContaining(text) })
 })
 
 describe('Harsh results of different releases', () => {

@@ -61,12 +61,13 @@ describe('a step `call`', () => {
     expect(smallest.steps).toEqual([{ atMs: 0, do: 'call', host: 'm0', with: 'b' }])
   })
 
-  it('that never settles is a failure, if anybody waits for the end', async () => {
+  it('that never settles is a failure, with or without a final condition', async () => {
     const stuck = scenario({ atMs: 1000, do: 'call', host: 'm0', with: 'wait' })
-    expect((await play(stuck, OPTIONS)).outcome).toEqual({ ok: true })
-    expect((await play(stuck, { ...OPTIONS, finally: { 'any time': () => true } })).outcome).toMatchObject({
-      kind: 'liveness', message: expect.stringContaining('the call of m0 with "wait", made at 1000 ms, has not settled'),
-    })
+    for (const options of [OPTIONS, { ...OPTIONS, finally: { 'any time': () => true } }]) {
+      expect((await play(stuck, options)).outcome).toMatchObject({
+        kind: 'liveness', message: expect.stringMatching(/the call of m0 with "wait", made at 1000 ms, has not settled.*\n.*give it a timeout/),
+      })
+    }
   })
 })
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { combinedPayloads, failingPayloadLines, PayloadTally } from '../../../sim/play/payload-outcomes.ts'
+import { combinedPayloads, failingPayloads, PayloadTally } from '../../../sim/play/payload-outcomes.ts'
 
 function run(failed, succeeded = []) {
   const tally = new PayloadTally()
@@ -10,20 +10,36 @@ function run(failed, succeeded = []) {
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index))
 const summary = (...runs) =>
-  failingPayloadLines(runs.reduce(combinedPayloads), { made: 1000, succeeded: 900 }).map(
+  failingPayloads(runs.reduce(combinedPayloads), { made: 1000, succeeded: 900 }, 1).map(
     (line) => line.split(' succeeded')[0],
   )
 
-it('warns from ten failures in all runs, unless one call has succeeded', () => {
+it('counts from ten failures in all runs, unless one call has succeeded', () => {
   const five = run(times(5, () => 'put'))
   expect(summary(five)).toEqual([])
-  expect(summary(five, undefined, five)).toEqual(['None of 10 calls with "put"'])
+  expect(summary(five, undefined, five)).toEqual(['none of 10 calls with "put"'])
   expect(summary(five, run([], ['put']), five, five)).toEqual([])
 })
 
 it('needs more failures where most calls fail', () => {
-  const warnings = (count) => failingPayloadLines(run(times(count, () => 'put')), { made: 500, succeeded: 100 }).length
-  expect([12, 40].map(warnings)).toEqual([0, 1])
+  const found = (count) => failingPayloads(run(times(count, () => 'put')), { made: 500, succeeded: 100 }, 1).length
+  expect([12, 40].map(found)).toEqual([0, 1])
+})
+
+it.each([
+  [3, 21],
+  [5, 38],
+])('allows that only one of %i hosts accepts a payload, and so needs %i failures', (hosts, least) => {
+  const found = (count) =>
+    failingPayloads(
+      run(
+        times(count, () => 'put'),
+        ['get'],
+      ),
+      { made: 100 + count, succeeded: 100 },
+      hosts,
+    ).length
+  expect([least - 1, least].map(found)).toEqual([0, 1])
 })
 
 it('counts generated payloads together', () => {
@@ -31,7 +47,7 @@ it('counts generated payloads together', () => {
     times(12, (key) => ({ put: `k${key}` })),
     [{ get: 'k1' }],
   )
-  expect(summary(outcomes)).toEqual(['None of 12 calls with a payload like {"put":"k0"}'])
+  expect(summary(outcomes)).toEqual(['none of 12 calls with a payload like {"put":"k0"}'])
 })
 
 it('finds a payload that differs from a working one only in a number', () => {
@@ -42,7 +58,7 @@ it('finds a payload that differs from a working one only in a number', () => {
         ['/v1'],
       ),
     ),
-  ).toEqual(['None of 10 calls with "/v2"'])
+  ).toEqual(['none of 10 calls with "/v2"'])
 })
 
 it('stays small, forgets no success, and does not depend on the order of the runs', () => {
@@ -52,5 +68,5 @@ it('stays small, forgets no success, and does not depend on the order of the run
   const all = runs.reduce(combinedPayloads)
   expect(runs.reduceRight(combinedPayloads)).toEqual(all)
   expect(JSON.stringify(all).length).toBeLessThan(8000)
-  expect(summary(all)).toEqual([expect.stringMatching(/^None of 10 calls .*"put"$/)])
+  expect(summary(all)).toEqual([expect.stringMatching(/^none of 10 calls .*"put"$/)])
 })

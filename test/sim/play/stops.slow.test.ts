@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { checkProperty, drawScenario, play, Simulation } from '../../../sim/index.ts'
+import { checkProperty, play, Simulation } from '../../../sim/index.ts'
 import { examine } from '../../../sim/search/examine.ts'
 import { program as builtCommand, said } from '../cli/support.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -44,10 +44,8 @@ const outcomeOf = async (steps, options) => (await play(scenarioOf(...steps), op
 const NAMED = { graceMs: 30_011 }
 
 const WARNINGS = {
-  lost: /m1 .* without being told to stop, and stayed down/,
   killed: /m1 still ran .* after SIGTERM, and was killed/,
   unclean: /m1 exited with code 1 when it was told to stop \(stdout: handed over/,
-  spared: /the scenario passes only/,
 }
 const kindsOf = (lines) =>
   lines.map((line) => Object.keys(WARNINGS).find((kind) => WARNINGS[kind].test(line)) ?? line).sort()
@@ -69,10 +67,9 @@ describe('The end of a process', () => {
   /** `crash` and `safety` are failures. A list has the warnings of a pass. */
   const TABLE = [
     // asked, drains, grace periods, and the verdict for each of ENDS
-    [false, [SHORT, LONG, OVERDUE], BOTH, [['lost'], 'crash', 'crash', ['lost'], []]],
+    [false, [SHORT, LONG, OVERDUE], BOTH, ['crash', 'crash', 'crash', 'crash', []]],
     [true, [SHORT, LONG], BOTH, [[], ['unclean'], 'crash', [], ['killed']]],
-    [true, [OVERDUE], ['named'], ['safety', 'safety', 'safety', 'safety', 'safety']],
-    [true, [OVERDUE], ['default'], [['spared'], ['spared', 'unclean'], 'crash', ['spared'], ['killed', 'spared']]],
+    [true, [OVERDUE], BOTH, ['safety', 'safety', 'safety', 'safety', 'safety']],
   ]
   const rows = TABLE.flatMap(([asked, drains, graces, verdicts]) =>
     drains.flatMap((ms) =>
@@ -130,11 +127,6 @@ describe('The end of a process', () => {
     const outcome = await outcomeOf([], { program: programOf(source), onSimulation, finally: { asked } })
     expect([outcome, warnings]).toEqual([{ ok: true }, []])
   })
-
-  it('leaves the enumerable fields of a status as they were', async () => {
-    await using sim = new Simulation({ seed: 1, members: 1, program: programOf('') })
-    expect(Object.keys(sim.process('m0'))).toEqual(['pid', 'running', 'exitCode', 'signal', 'stdout', 'stderr'])
-  })
 })
 
 describe('A named grace period', () => {
@@ -181,14 +173,15 @@ describe('A named grace period', () => {
   })
 })
 
-describe('A rerun under the default grace period', () => {
+describe('The default grace period', () => {
   const notKilled = (sim) => sim.hosts.every((host) => sim.process(host).signal !== 'SIGKILL')
   const m2Runs = (sim) => sim.now === 0 || sim.process('m2').running
   const OVERDUE = 'drain(171_000, () => process.exit())'
 
-  it('excuses an invariant that only the kill broke', async () => {
-    const outcome = await outcomeOf([leave()], { program: programOf(OVERDUE), invariants: { notKilled } })
-    expect([outcome, kindsOf(warnings)]).toEqual([{ ok: true }, ['spared']])
+  it.each(['invariants', 'finally'])('is named if its kill breaks one of the %s', async (option) => {
+    const { checker, message } = await outcomeOf([leave()], { program: programOf(OVERDUE), [option]: { notKilled } })
+    expect(checker).toBe('notKilled')
+    expect(message).toMatch(/m1 still ran 30.0 s after SIGTERM, and was killed.*raise rollout.graceMs/)
   })
 
   it('excuses no invariant that a drain broke', async () => {
@@ -228,30 +221,19 @@ describe('A rerun under the default grace period', () => {
     expect(message).toMatch(WARNINGS.killed)
   })
 
-  it('warns for every generated scenario', async () => {
-    const constraints = {
-      membersAtLeast: 3,
-      membersAtMost: 3,
-      faults: ['clock-offset'],
-      moments: [],
-      profiles: ['lan'],
-    }
-    const program = programOf(OVERDUE)
-    const onSimulation = (sim) => sim.at(1013, () => sim.signal('m1', 'SIGTERM'))
-    for (const seed of [1, 2]) {
-      const scenario = drawScenario(seed, constraints)
-      expect((await play(scenario, { program, onSimulation, invariants: { notKilled } })).outcome).toEqual({ ok: true })
-    }
-    expect(kindsOf(warnings)).toEqual(['spared', 'spared'])
-  })
-
-  it('warns if only the long fault-free phase of a scenario lets the drain end', async () => {
+  it('is not escaped by the long fault-free phase of a scenario', async () => {
     const options = { program: programOf('drain(50_003, () => process.exit())'), finally: { notKilled } }
-    const { report, verdict } = await examine({ ...scenarioOf(leave()), calmMs: 70_001 }, options)
-    expect([report.outcome, [...verdict.warnings.keys()]]).toEqual([{ ok: true }, ['spared']])
+    const { report, scenario } = await examine({ ...scenarioOf(leave()), calmMs: 70_001 }, options)
+    expect(report.outcome.checker).toBe('notKilled')
+    expect((await play(scenario, options)).traceHash).toBe(report.traceHash)
   })
 
-  it('warns in a search and a swarm, also beside an unused rollout', async () => {
+  it('leaves a service its time to recover from the kill', async () => {
+    const options = { program: programOf(OVERDUE), finally: { recovered: ({ now }) => now > 90_000 } }
+    expect([await outcomeOf([leave()], options), kindsOf(warnings)]).toEqual([{ ok: true }, ['killed']])
+  })
+
+  it('fails a search and a swarm, also beside an unused rollout', async () => {
     const module = save(
       'mjs',
       `export default {
@@ -262,151 +244,99 @@ describe('A rerun under the default grace period', () => {
       }`,
     )
     const { default: options } = await import(pathToFileURL(module).href)
-    await checkProperty({ ...options, members: 3, faults: ['clock-offset'], runs: 1, reportDirectory })
-    expect(kindsOf(warnings)).toContain('spared')
+    await expect(
+      checkProperty({ ...options, members: 3, faults: ['clock-offset'], runs: 1, shrinkRuns: 0, reportDirectory }),
+    ).rejects.toThrow(WARNINGS.killed)
     const flags = `--seeds 1 --members 3 --kinds clock-offset --workers 1 --out ${reportDirectory}`
-    const { output, errors } = await builtCommand(`swarm --service ${module} ${flags}`)
-    expect((output + errors).replaceAll(/\s+/g, ' ')).toMatch(WARNINGS.spared)
+    const { code, output } = await builtCommand(`swarm --service ${module} ${flags}`)
+    expect([code, output.replaceAll(/\s+/g, ' ')]).toEqual([1, expect.stringMatching(WARNINGS.killed)])
   })
 })
 
-describe('A replica that ends unasked and stays down', () => {
+describe('A program that ends unasked', () => {
   const GIVES_UP = "console.error('could not start', new Error('no database')); cluster.close()"
   const RESTART = { atMs: 2137, do: 'restart', host: 'm1' }
-  const servesAgain = async (sim) => {
-    for (const host of sim.hosts.filter((name) => !sim.process(name).stopRequested)) await sim.call(host, () => {})
-  }
+  const UNASKED = /^the program of m1 exited with code 0 without being told to stop/
 
-  it.each([undefined, true])('gives a warning with its output, with restarts: %s', async (restarts) => {
-    const program = programOf(`if (start > 1) { ${GIVES_UP} }`, () => ({ restarts }))
-    expect(await outcomeOf([RESTART], { program })).toEqual({ ok: true })
-    expect(warnings).toEqual([expect.stringMatching(/m1 exited with code 0 without.*stderr: .*no database/)])
+  it.each([undefined, true])('fails the run with its output and the remedy, with restarts: %s', async (restarts) => {
+    const { message } = await outcomeOf([RESTART], {
+      program: programOf(`if (start > 1) { ${GIVES_UP} }`, () => ({ restarts })),
+    })
+    expect(message).toMatch(UNASKED)
+    expect(message).toMatch(/no database[^]*mayExit: true/)
   })
 
-  it('gives it in a search', async () => {
-    const program = programOf("if (host === 'm1') setTimeout(() => process.exit(), 3001)")
-    await checkProperty({ program, members: 3, faults: ['clock-offset'], runs: 1, reportDirectory })
-    expect(kindsOf(warnings)).toContain('lost')
-  })
-
-  it('gives it although replicas differ in names and numbers', async () => {
-    const settings = (name) => ({ env: { NAME: name, PORT: `800${name.length}` }, argv: [`--id=${name}`] })
-    const program = programOf("if (host === 'm1') cluster.close()", settings)
-    await play({ seed: 1, members: 3, names: ['alpha', 'm1', 'gamma'], steps: [] }, { program })
-    expect(kindsOf(warnings)).toEqual(['lost'])
-  })
-
-  it.each([GIVES_UP, 'console.log(JSON.stringify({ level: 50, msg: "no database" })); process.exit()'])(
-    'gives it if no replica is left after %s',
-    async (source) => {
-      await outcomeOf([], { program: programOf(`setTimeout(() => { ${source} }, 3001)`) })
-      expect(warnings).toEqual([expect.stringMatching(/m0 exited with code 0 without.*no database/)])
+  it.each([[['alpha', 'beta', 'gamma']], [['web-1', 'web-2', 'web-3']], [['api', 'migrate', 'worker']]])(
+    'is judged by mayExit, and not by the names %j',
+    async (names) => {
+      const source = `if (host === '${names[1]}') { console.log('done'); process.exit() }`
+      const passes = async (mayExit) =>
+        (await play({ ...scenarioOf(), names }, { program: programOf(source, () => ({ mayExit })) })).outcome.ok
+      expect([await passes(false), await passes(true), warnings]).toEqual([false, true, []])
     },
   )
 
-  it('fails "every host serves again" with its output, which a stopped one passes', async () => {
-    const program = programOf(`drain(13, () => process.exit()); if (start > 1) { ${GIVES_UP} }`)
-    const options = { program, finally: { servesAgain } }
+  it.each([
+    [GIVES_UP, true],
+    ["require('node:net').createServer().listen(3000); setTimeout(process.exit, 503)", true],
+    ["process.kill(process.pid, 'SIGTERM')", true],
+    ['process.exit(3)', false],
+    ['process.abort()', false],
+  ])('with mayExit, by %s, passes: %s', async (source, ok) => {
+    const program = programOf(`if (host === 'm1') { ${source} }`, () => ({ mayExit: true }))
+    expect([(await outcomeOf([], { program })).ok, warnings]).toEqual([ok, []])
+  })
+
+  it('may be a backend', async () => {
+    const entry = save('cjs', "console.log('migrated')")
+    expect((await outcomeOf([], { backends: { seed: { entry } } })).message).toMatch(/^the program of seed exited/)
+    expect(await outcomeOf([], { backends: { seed: { entry, mayExit: true } } })).toEqual({ ok: true })
+  })
+
+  it.each([
+    ['at its time', RESTART],
+    ['upon an event', { ...RESTART, atMs: 0, upon: { event: 'join', delayMs: 2137, withinMs: 5000 } }],
+  ])('is not excused by a restart %s', async (_, step) => {
+    const entry = save(
+      'cjs',
+      `${PRELUDE.replace('{ cluster: host }', "{ seeds: 'm0' }")}if (host === 'm1' && start === 1) setTimeout(process.exit, 1013)`,
+    )
+    expect((await outcomeOf([step], { program: () => ({ entry }) })).message).toMatch(UNASKED)
+  })
+
+  it('is not overlooked while a final condition runs', async () => {
+    const program = programOf("if (host === 'm1') setTimeout(process.exit, 100_003)")
+    const { message } = await outcomeOf([], { program, finally: { waits: (sim) => sim.run(120_000) } })
+    expect(message).toMatch(UNASKED)
+  })
+
+  it('is not one that was told to stop', async () => {
     const stops = [
       { ...leave(), graceMs: 30_000 },
       { atMs: 3001, do: 'crash', host: 'm2' },
     ]
-    expect([await outcomeOf(stops, options), warnings]).toEqual([{ ok: true }, []])
-    expect((await outcomeOf([RESTART], options)).message).toMatch(/servesAgain.*\nm1 exited with code 0.*no database/)
-  })
-
-  it.each([
-    ['other arguments', { argv: ['job'] }, "console.error('nothing to do'); process.exit()"],
-    ['another environment', { env: { ROLE: 'job' } }, 'process.exit()'],
-    [
-      'an error and then a result',
-      { argv: ['job'] },
-      "console.error(new Error('busy')); console.log('done'); process.exit()",
-    ],
-    ['an error and then a retry', { argv: ['job'] }, "console.error(new Error('busy')); setTimeout(process.exit, 503)"],
-  ])('is not a finished job with %s', async (_, settings, source) => {
-    const program = programOf(`if (host === 'm1') { ${source} }`, (name) => (name === 'm1' ? settings : {}))
-    expect([await outcomeOf([], { program }), warnings]).toEqual([{ ok: true }, []])
-  })
-
-  it.each([
-    ['a flag', (name) => (name === 'm1' ? '1' : '0'), []],
-    ['an ID', (name) => name.slice(1), ['lost']],
-  ])('tells a job from a replica by %s', async (_, valueOf, expected) => {
-    const program = programOf("if (host === 'm1') process.exit()", (name) => ({ env: { VALUE: valueOf(name) } }))
-    await outcomeOf([], { program })
-    expect(kindsOf(warnings)).toEqual(expected)
-  })
-
-  describe('beside servers', () => {
-    const LISTENS = "require('node:net').createServer().listen(3000)"
-    const FLUSHES = "console.error(new Error('locked')); setTimeout(process.exit, 203)"
-    const DONE = "console.log('done'); process.exit()"
-    const byName = (name) => ({ env: { ROLE: name } })
-    const byZone = (name) => ({ env: { ZONE: { m0: 'dublin', m1: 'paris', m2: 'rome' }[name] } })
-    const byLetter = (name) => ({ env: { ZONE: `eu-west-1${'abc'[name.slice(1)]}` } })
-    const NUMBERED = ['m0', 'm1', 'm2']
-    const ROLES = ['api', 'migrate', 'worker']
-
-    it.each([
-      ['that has listened, in another zone', NUMBERED, byZone, `${LISTENS}; setTimeout(process.exit, 503)`, true],
-      ['that has listened, with a role', ROLES, byName, `${LISTENS}; setTimeout(process.exit, 503)`, true],
-      ['that never listened, with a number', NUMBERED, byName, DONE, true],
-      ['that never listened, with a letter', ['web-a', 'web-b', 'web-c'], undefined, DONE, true],
-      ['that never listened, in a lettered zone', NUMBERED, byLetter, FLUSHES, true],
-      ['that never listened, and logged an error', ['alpha', 'beta', 'gamma'], byName, FLUSHES, true],
-      ['in a pod', ['web-7d9f8b6c5-x2kqz', 'web-7d9f8b6c5-p9zrt', 'web-5c8d7-bnmzw'], byName, DONE, true],
-      ['in a region', ['app-eu', 'app-us', 'app-ap'], byName, DONE, true],
-      ['in a region that comes first', ['eu-app', 'us-app', 'ap-app'], undefined, DONE, true],
-      ['in a container', ['3f2a9bc1d0e4', 'b71cafe209d3', '9e0d44ab17fc'], undefined, DONE, true],
-      ['that shows no sign of a role', ['alpha', 'beta', 'gamma'], undefined, 'process.exit()', true],
-      ['with its role in an argument', ROLES, (name) => ({ argv: [`--role=${name}`] }), 'process.exit()', false],
-      ['with its role in a variable', ROLES, byName, DONE, false],
-      ['with its role in its host name', ROLES, undefined, DONE, false],
-      ['with a role, after a retry', ROLES, byName, `console.error(new Error('busy')); ${DONE}`, false],
-    ])('a program %s', async (_, names, settings, source, isLost) => {
-      const program = programOf(`if (host === '${names[1]}') { ${source} } else ${LISTENS}`, settings)
-      expect((await play({ ...scenarioOf(), names }, { program })).outcome).toEqual({ ok: true })
-      expect(warnings).toEqual(isLost ? [expect.stringContaining(`${names[1]} exited with code 0 without`)] : [])
-    })
-
-    it.each([
-      ['a job, if only one of the others listens', LISTENS, []],
-      ['a replica, if all are only members', '', [expect.stringContaining('migrate exited with code 0 without')]],
-    ])('a named member is %s', async (_, api, expected) => {
-      const program = programOf(`if (host === 'migrate') { ${DONE} } else if (host === 'api') { ${api} }`, byName)
-      const { outcome } = await play({ ...scenarioOf(), names: ROLES }, { program })
-      expect([outcome, warnings]).toEqual([{ ok: true }, expected])
-    })
-
-    it.each(['restart', 'vanish'])('a program whose predecessor listened until a %s', async (fault) => {
-      const program = programOf(`if (start > 1) { ${FLUSHES} } else ${LISTENS}`, byZone)
-      await outcomeOf([...(fault === 'vanish' ? [{ atMs: 1013, do: fault, host: 'm1' }] : []), RESTART], { program })
-      expect(kindsOf(warnings)).toEqual(['lost'])
-    })
-  })
-
-  it('is not a named job without a member, beside workers that never listen', async () => {
-    const entry = save(
-      'cjs',
-      "require('node:fs').writeFileSync('/data/ran', ''); if (process.env.ROLE !== 'migrate') setInterval(() => {}, 60_000)",
-    )
-    const program = (name) => ({ entry, env: { ROLE: name } })
-    const { outcome } = await play({ ...scenarioOf(), names: ['mailer', 'migrate', 'worker'] }, { program })
-    expect([outcome, warnings]).toEqual([{ ok: true }, []])
+    const program = programOf('drain(13, () => process.exit())')
+    expect([await outcomeOf(stops, { program }), warnings]).toEqual([{ ok: true }, []])
   })
 
   it('is not one that waits for its restart when the run fails', async () => {
     const program = programOf("if (host === 'm1') setTimeout(() => process.exit(1), 1013)", () => ({ restarts: true }))
-    const { checker, message } = await outcomeOf([], { program, invariants: { early: ({ now }) => now < 1500 } })
-    expect(checker).toBe('early')
-    expect(message).not.toMatch(WARNINGS.lost)
-    expect(warnings).toEqual([expect.stringContaining('and is restarted')])
+    const { checker } = await outcomeOf([], { program, invariants: { early: ({ now }) => now < 1500 } })
+    expect([checker, warnings]).toEqual(['early', [expect.stringContaining('and is restarted')]])
   })
 
-  it('is not one that comes back', async () => {
-    const program = programOf(`if (host === 'm1' && start === 1) { ${GIVES_UP} }`)
-    expect([await outcomeOf([RESTART], { program }), warnings]).toEqual([{ ok: true }, []])
+  it('is left to the test in a hand-written simulation', async () => {
+    await using sim = new Simulation({ seed: 1, members: 1, program: programOf('process.exit()') })
+    await sim.run(1013)
+    expect(sim.process('m0').exitCode).toBe(0)
+  })
+
+  it('may be declared by --may-exit, which needs --program', async () => {
+    const job = ['run', '--members', '2', '--program', save('cjs', 'process.exitCode = Number(process.env.CODE ?? 0)')]
+    expect((await said(job)).status).toBe('crash')
+    expect((await said([...job, '--may-exit'])).status).toBe('passed')
+    expect((await said([...job, '--may-exit', '--env', 'CODE=3'])).status).toBe('crash')
+    expect((await said('run --may-exit')).errors).toContain('needs --program')
   })
 })
 

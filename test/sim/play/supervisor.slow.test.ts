@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { checkProperty, play, Simulation } from '../../../sim/index.ts'
+import { play, Simulation } from '../../../sim/index.ts'
 import { investigate } from '../../../sim/search/investigate.ts'
 import { localReplayer } from '../../../sim/search/replayer.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -193,22 +193,16 @@ describe('A process that outlives its SIGTERM', () => {
     expect([await outcomeOf(steps, options), await warned()]).toEqual([{ ok: true }, []])
   })
 
-  it('finishes a longer drain for which the test waits, with a warning', async () => {
+  it('is killed although a final condition would wait for its drain', async () => {
     const drained = (sim) =>
       sim.run(200_000).then(() => sim.hosts.every((host) => sim.process(host).signal !== 'SIGKILL'))
-    const options = { program: draining(171_000), finally: { drained } }
-    expect(await outcomeOf(LEAVE, options)).toEqual({ ok: true })
-    const onSimulation = (sim) => sim.at(2137, () => sim.signal('m0', 'SIGTERM'))
-    await checkProperty({ ...options, onSimulation, faults: ['clock-offset'], members: 3, runs: 1 })
-    expect((await warned()).filter((text) => text.includes('may outlive its grace period'))).toHaveLength(2)
+    const { message } = await outcomeOf(LEAVE, { program: draining(171_000), finally: { drained } })
+    expect(message).toMatch(/^final check failed: drained[^]*raise rollout.graceMs/)
   })
 
-  it('warns of a condition that holds only until its drain ends', async () => {
+  it('fails a condition that holds only until its drain ends', async () => {
     const options = { program: draining(29_100), finally: { serves: (sim) => sim.process('m2').running } }
-    expect(await outcomeOf(LEAVE, options)).toEqual({ ok: true })
-    expect(await warned()).toEqual([expect.stringMatching(/still drains.*calmMs.*final check failed: serves/)])
-    const { outcome } = await play({ seed: 1, members: 3, steps: LEAVE, calmMs: 30_000 }, options)
-    expect(outcome.checker).toBe('serves')
+    expect((await outcomeOf(LEAVE, options)).message).toMatch(/^final check failed: serves\n.*waited until m2.*graceMs/)
   })
 
   it('does not replace the cause of a failure that is shrunk', async () => {

@@ -1,5 +1,8 @@
-/** A written fault that lasts no time gives a warning, and a generated one does not. */
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+/** A fault that begins with the last step gets time to act. Any other written fault that lasts no time gives a warning. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { checkProperty, drawScenario, play, shrink } from '../../../sim/index.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 
@@ -11,15 +14,38 @@ const split = { atMs: 5130, do: 'partition', groups: [[a]] }
 const heal = { atMs: 7370, do: 'heal' }
 const network = { loss: 0.1 }
 
+const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-zero-length-'))
+afterAll(() => rmSync(reportDirectory, { recursive: true }))
+
 let warn
 beforeEach(() => void (warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})))
 afterEach(() => warn.mockRestore())
 
+const call = { atMs: 5130, do: 'call', host: a, with: 1 }
+
 it.each([
-  ['a final partition', { steps: [split] }, /At 5.13 s.*"atMs": 66000, "do": "heal"/],
-  ['a final cut', { steps: [split, { atMs: 6130, do: 'cut', from: [a], to: [b] }] }, /At 6.13 s.*"heal"/],
-  ['a final lossy link', { steps: [{ atMs: 130, do: 'link', from: a, to: b, options: network }] }, /"heal"/],
-  ['a lossy network without steps', { network }, /loss lasted no time.*"heal"/],
+  ['a final partition', { steps: [split] }, 35_130],
+  ['a partition before a call at the same time', { steps: [split, call] }, 35_130],
+  ['a final cut', { steps: [split, { atMs: 6130, do: 'cut', from: [a], to: [b] }] }, 36_130],
+  ['a final lossy link', { steps: [{ atMs: 130, do: 'link', from: a, to: b, options: network }] }, 30_130],
+  ['a lossy network without steps', { network }, 30_000],
+])('lets %s last 30 s', async (_, fields, atMs) => {
+  const { outcome, traceHash } = await play(written(fields), options)
+  const healed = written({ ...fields, steps: [...(fields.steps ?? []), { atMs, do: 'heal' }] })
+  expect([outcome, traceHash]).toEqual([{ ok: true }, (await play(healed, options)).traceHash])
+  expect(warn).not.toHaveBeenCalled()
+})
+
+it('shrinks a failure to a scenario that is played as it was saved', async () => {
+  const invariants = { whole: (sim) => sim.cluster('m0').departed().length === 0 }
+  const property = { members: 2, faults: ['partition'], shrinkRuns: 15, invariants, reportDirectory }
+  const { scenario, traceHash } = (await checkProperty(property).catch((error) => error)).counterexample
+  expect(scenario.steps.map((step) => step.do)).toEqual(['partition', 'heal'])
+  expect((await play(scenario, { invariants })).traceHash).toBe(traceHash)
+})
+
+it.each([
+  ['a partition that is healed at once', { steps: [split, { ...heal, atMs: split.atMs }] }, /At 5.13 s.*later time/],
   ['a partition that is replaced at once', { steps: [split, { ...split, groups: [[b]] }, heal] }, /replaces it/],
   [
     'a pause of a crashed process',
@@ -48,7 +74,7 @@ it.each([
 })
 
 it('is silent in a failed run, a replay and while shrinking', async () => {
-  const scenario = written({ steps: [split] })
+  const scenario = written({ steps: [split, { ...heal, atMs: split.atMs }] })
   await play(scenario, { finally: { never: () => false } })
   await checkProperty({ replay: scenario })
   await shrink(scenario, async (candidate) => candidate === scenario || (await play(candidate)).outcome.ok, {
@@ -62,7 +88,8 @@ it('is silent in a failed run, a replay and while shrinking', async () => {
 it('is silent about a scenario that is made from a generated one', async () => {
   const constraints = { membersAtMost: 3, lengthAtMostMs: 9000, faults: ['partition'] }
   const steps = Array.from({ length: 50 }, (_, seed) => drawScenario(seed, constraints).steps).flat()
-  const scenario = { seed: 1, members: 3, steps: [steps.find((step) => step.do === 'partition')] }
+  const partition = steps.find((step) => step.do === 'partition')
+  const scenario = { seed: 1, members: 3, steps: [partition, { ...heal, atMs: partition.atMs }] }
   await play(scenario)
   expect(warn).not.toHaveBeenCalled()
   await play(structuredClone(scenario))

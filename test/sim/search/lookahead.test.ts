@@ -5,7 +5,7 @@ import { resolveProperty } from '../../../sim/search/options.ts'
 import { Trials } from '../../../sim/search/trials.ts'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 
-const NOTHING_NEW = { exercised: {} }
+const NOTHING_NEW = {}
 
 function twoWorkers(runs = 100) {
   const trials = new Trials(resolveProperty({ members: 2, runs }))
@@ -51,22 +51,16 @@ describe('The lookahead', () => {
   it('starts nothing beyond a failure, and names its seed', async () => {
     const { lookahead, finish, started } = twoWorkers()
     await finish(2, 'failed')
-    expect([started, lookahead.failedSeed]).toEqual([[1, 2], 2])
+    expect([started, [...lookahead.suspects()]]).toMatchObject([[1, 2], [{ seed: 2 }]])
   })
 
-  it.each([
-    ['a call has hung', { exercised: { calls: { unsettled: { count: 1 } } } }, { lingerMs: 0 }],
-    [
-      'programs have other settings',
-      { ...NOTHING_NEW, programSettings: [profileSettings('wan')] },
-      { programSettings: [profileSettings('wan')] },
-    ],
-  ])('repeats its forecasts once %s, even while the other worker is busy', async (_, summary, trial) => {
+  it('repeats its forecasts once programs have other settings, even while the other worker is busy', async () => {
+    const summary = { programSettings: [profileSettings('wan')] }
     const { finish, advance, started } = twoWorkers()
     for (const seed of [2, 1]) await finish(seed)
     const second = advance(summary)
     await finish(2)
-    expect((await second).trial).toMatchObject(trial)
+    expect((await second).trial).toMatchObject(summary)
     await finish(3)
     void advance(summary)
     expect(started).toEqual([1, 2, 3, 2, 3, 4])

@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
-import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { checkProperty, SimulationError } from '../../../sim/index.ts'
 import { answersNode } from '../node/hosts.ts'
 
@@ -95,19 +95,25 @@ describe('A mistake in the test', () => {
     expect(error.code).toBe('PROPERTY_FAILED')
   })
 
-  it('is only a warning if other calls succeed', async () => {
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    onTestFinished(() => warn.mockRestore())
+  it('keeps the search from passing, although other calls succeed', async () => {
     const call = (_, forMs) => current.slowDisk('m0', forMs, 5)
-    await check({ service, calls: [1, -1], call, onSimulation: (sim) => void (current = sim) })
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/misused the simulator.*forMs/s)])
+    expect(await failure({ service, calls: [1, -1], call, onSimulation: (sim) => void (current = sim) })).toMatchObject(
+      {
+        code: 'PROPERTY_NOT_COVERED',
+        message: expect.stringMatching(/^Some calls misused the simulator.*forMs/),
+      },
+    )
   })
 
   it('is not a call that fails for lack of a host', async () => {
     const call = (_, host) => current.cluster(host).state
     const onSimulation = (sim) => void (current = sim)
-    const { calls } = await check({ service, calls: ['m0', 'm4'], call, onSimulation })
-    expect(calls.succeeded).toBeLessThan(calls.made)
+    const replay = {
+      seed: 1,
+      members: 2,
+      steps: ['m0', 'm4'].map((name) => ({ atMs: 137, do: 'call', host: 'm0', with: name })),
+    }
+    expect((await check({ service, replay, call, onSimulation })).calls).toMatchObject({ made: 2, succeeded: 1 })
   })
 })
 

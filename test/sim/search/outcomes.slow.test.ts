@@ -81,20 +81,15 @@ describe('Calls', () => {
     call: (_, ms) => new Promise((resolve) => ms === null || setTimeout(resolve, ms)),
   }
 
-  it('that hang are counted, with one warning', async () => {
-    const { calls } = await check({ ...calling, calls: [1, null] })
-    expect(calls.unsettled).toBe(calls.made - calls.succeeded)
-    expect(warnings).toEqual([expect.stringMatching(/calls never settled, such as the call of m\d with null/)])
+  it('that hang fail the run, and are counted', async () => {
+    const { message, coverage } = await check({ ...calling, calls: [1, null], shrinkRuns: 0 }).catch((error) => error)
+    expect(coverage.calls.unsettled).toBe(coverage.calls.made - coverage.calls.succeeded)
+    expect(message).toMatch(/the call of m\d with null.* has not settled/)
   })
 
   it('that are only slow cause no warning', async () => {
-    const { calls } = await check({ ...calling, calls: [100_000] })
-    expect([calls, warnings]).toEqual([{ made: calls.made, succeeded: calls.made }, []])
-  })
-
-  it('cannot fail a run while it waits for them', async () => {
-    const invariants = { early: ({ now }) => now < 150_000 }
-    expect(await check({ ...calling, calls: [1, null], invariants })).toMatchObject({ invariants: { early: 2 } })
+    const { calls } = await check({ ...calling, calls: [300_000] })
+    expect([calls, warnings]).toEqual([{ made: calls.made, succeeded: calls.made, unsettled: 0 }, []])
   })
 
   it('have the time at which they returned or failed', async () => {

@@ -20,7 +20,6 @@ const FAILED = {
   html: '',
   failure: { scenario: { seed: 3, members: 2, steps: [] }, outcome: { ok: false, message: 'planted' } },
 }
-const CRASHED = { ...FAILED, summary: { ...summary, hasFailedDuringFaults: true } }
 const RUNNING = { runs: 1, virtualMs: 7, idleMs: 0 }
 const never = () => new Promise(() => {})
 
@@ -33,7 +32,7 @@ beforeEach(() => {
 })
 afterEach(() => vi.restoreAllMocks())
 
-/** Run 1 passes. Once the search waits for run 2, `second` acts for its worker. `third` is the result of run 3. */
+/** Run 1 passes. Once the search waits for run 2, `second` acts for its worker. `third` is the result of run 3, or acts for its worker. */
 function search(second, { third = never(), interrupt, ...options } = {}) {
   let onWait
   const waits = new Promise((resolve) => (onWait = resolve))
@@ -44,7 +43,7 @@ function search(second, { third = never(), interrupt, ...options } = {}) {
         void Promise.resolve()
           .then(() => {})
           .then(onWait)
-        return third
+        return typeof third === 'function' ? third(onStatus) : third
       }
       await Promise.resolve()
       onStatus(RUNNING)
@@ -70,21 +69,52 @@ describe('timeLimitMs', () => {
     expect(warn).not.toHaveBeenCalled()
   })
 
-  it('warns of a later run that has failed after its faults', async () => {
-    await search(outOfTime(RUNNING), { third: FAILED })
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('Pass seed: 3 to see the failure')])
-  })
-
-  it('fails with a later run that has failed during its faults', async () => {
-    await expect(search(outOfTime(RUNNING), { third: CRASHED })).rejects.toMatchObject({
+  it('fails with a later run that has failed', async () => {
+    await expect(search(outOfTime(RUNNING), { third: FAILED })).rejects.toMatchObject({
       code: 'PROPERTY_FAILED',
       counterexample: { scenario: { seed: 3 }, failure: { message: 'planted' } },
     })
   })
 
+  describe.each([2, 3])('while run %i is played again', (seed) => {
+    /** The limit passes during the rerun, which then takes `ms` more. */
+    function rerun(ms, result) {
+      const RERUNNING = { ...RUNNING, runs: 2 }
+      const finish = async (onStatus) => {
+        for (let tick = 0; tick < 20; tick++) await Promise.resolve()
+        nowMs += ms
+        onStatus(RERUNNING)
+        return result
+      }
+      if (seed === 2)
+        return search((onStatus) => (void outOfTime(RERUNNING)(onStatus), finish(onStatus)), { third: PASSED })
+      let onThird
+      const third = (onStatus) =>
+        new Promise((resolve) => (onThird = () => (onStatus(RERUNNING), resolve(finish(onStatus)))))
+      return search((onStatus) => (onThird(), outOfTime(RUNNING)(onStatus)), { third })
+    }
+
+    it('waits for its pass', async () => {
+      expect((await rerun(1000, PASSED)).runs).toBe(seed === 2 ? 2 : 1)
+    })
+
+    it('waits for its failure', async () => {
+      await expect(rerun(1000, FAILED)).rejects.toMatchObject({ code: 'PROPERTY_FAILED' })
+    })
+
+    it('does not pass if it is unfinished after 30 s', async () => {
+      await expect(rerun(30_000, never())).rejects.toThrow(`Pass seed: ${seed} to finish it`)
+    })
+  })
+
+  it('fails with a later run whose worker has died', async () => {
+    const third = { kind: 'lost', code: 'SIMULATION_UNCAUGHT', reason: 'died' }
+    await expect(search(outOfTime(RUNNING), { third })).rejects.toThrow('(seed 3): died')
+  })
+
   it('interrupts a run that is failing, and fails with it', async () => {
     let interrupt
-    const result = new Promise((resolve) => (interrupt = () => resolve(CRASHED)))
+    const result = new Promise((resolve) => (interrupt = () => resolve(FAILED)))
     const failing = (onStatus) => Promise.race([outOfTime({ ...RUNNING, isFailing: true })(onStatus), result])
     await expect(search(failing, { interrupt })).rejects.toThrow('failed in run 2: planted')
   })

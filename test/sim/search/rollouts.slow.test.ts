@@ -119,9 +119,9 @@ describe('A rollout', () => {
   it.each([
     ['aborts in its shutdown', "process.on('SIGTERM', () => process.abort())", 'rollout-exit'],
     ['hangs after its join', 'await join(); if (isRestart) await new Promise(() => {})', 'rollout-ready'],
-    ['exits with 0 instead of starting', 'if (isRestart) process.exit(0); await join()', 'rollout-ready'],
-    ['is a job without a member', 'process.exit(0)', undefined],
-  ])('judges a program that %s', async (title, code, checker) => {
+    ['exits with 0 instead of starting', 'if (isRestart) process.exit(0); await join()', undefined, { kind: 'crash' }],
+    ['is a job without a member', 'process.exit(0)', undefined, { ok: true }],
+  ])('judges a program that %s', async (title, code, checker, expected = { ok: false }) => {
     const entry = join(reportDirectory, `${title.replaceAll(' ', '-')}.mjs`)
     const member = JSON.stringify(program('m2').entry.href)
     const header = `const isRestart = process.env.START !== '1', join = () => import(${member})`
@@ -132,10 +132,35 @@ describe('A rollout', () => {
     let starts = 0
     const options = {
       rollout: {},
-      program: (NAME) => (NAME === 'm2' ? { entry, env: { NAME, START: String(++starts) } } : program(NAME)),
+      program: (NAME) =>
+        NAME === 'm2' ? { entry, env: { NAME, START: String(++starts) }, mayExit: expected.ok } : program(NAME),
     }
     const { outcome } = await play(scenarioOf(restart(3217, 'm2')), options)
-    expect([outcome.ok, outcome.checker]).toEqual([checker === undefined, checker])
+    expect([outcome, outcome.checker]).toMatchObject([expected, checker])
+  })
+
+  it.each([
+    ['never starts its member', 'if (isRestart) await new Promise(() => {}); await join()', 'rollout-ready', 0],
+    [
+      'warms up for two minutes',
+      'if (isRestart) await new Promise((go) => setTimeout(go, 120_013)); await join()',
+      undefined,
+      0,
+    ],
+    ['may be a standby', 'await join(); if (isRestart) await new Promise(() => {})', undefined, 1],
+  ])('judges a successor that %s, without the option rollout', async (title, code, checker, warnings) => {
+    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+    const entry = join(reportDirectory, `${title.replaceAll(' ', '-')}.mjs`)
+    const member = JSON.stringify(program('m2').entry.href)
+    const header = `const isRestart = process.env.START !== '1', join = () => import(${member})`
+    writeFileSync(
+      entry,
+      `${header}; setInterval(() => {}, 60_000); process.on('SIGTERM', () => setTimeout(process.exit, 500)); ${code}`,
+    )
+    let starts = 0
+    const deployed = (NAME) => (NAME === 'm2' ? { entry, env: { NAME, START: String(++starts) } } : program(NAME))
+    const { outcome } = await play({ ...scenarioOf(restart(3217, 'm2')), deployment: true }, { program: deployed })
+    expect([outcome.ok, outcome.checker, warn.mock.calls.length]).toEqual([checker === undefined, checker, warnings])
   })
 
   it("does not take the previous process's readiness for the new one's", async () => {

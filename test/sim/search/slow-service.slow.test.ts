@@ -100,8 +100,11 @@ describe("The fault 'slow-service'", () => {
     using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     expect((await search((cluster) => cluster.send(cluster.peers()[0].name, 1))).faults).toEqual({ [KIND]: 1 })
     expect(warn).not.toHaveBeenCalled()
-    expect((await search(() => true)).faults).toEqual({ [KIND]: 0 })
-    expect(warn.mock.calls.map(([line]) => line)).toEqual([expect.stringContaining('slow-service had no effect')])
+    await expect(search(() => true)).rejects.toMatchObject({
+      code: 'PROPERTY_NOT_COVERED',
+      coverage: { faults: { [KIND]: 0 } },
+      message: expect.stringContaining('slow-service had no effect'),
+    })
   })
 
   /** Each member has a breaker for its peer, which five failures open for `openMs`. */

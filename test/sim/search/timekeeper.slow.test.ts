@@ -84,11 +84,18 @@ describe('timeLimitMs', () => {
     })
   })
 
-  it('warns of a failure that it had no time to confirm', async () => {
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  it.each([
+    [timeLimitMs + 29_000, true, { runs: 2 }],
+    [timeLimitMs + 29_000, false, { code: 'PROPERTY_FAILED' }],
+    [timeLimitMs + 30_000, true, { code: 'PROPERTY_NOT_COVERED', message: expect.stringContaining('Pass seed: 2') }],
+  ])('judges a failure whose rerun takes %i ms, and would pass: %s', async (ms, passes, expected) => {
     let runs = 0
-    await check({ timeLimitMs, onSimulation: slowRun(3, timeLimitMs), finally: { first: () => ++runs === 1 } })
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('Pass seed: 2 to finish it')])
+    const options = {
+      timeLimitMs,
+      onSimulation: slowRun(3, ms),
+      finally: { test: () => ++runs === 1 || (runs > 2 && passes) },
+    }
+    expect(await check(options).catch((error) => error)).toMatchObject(expected)
   })
 
   it('resolves with the runs that were completed', async () => {

@@ -22,6 +22,7 @@ afterEach(() => vi.restoreAllMocks())
 const search = (options) =>
   checkProperty({ members: 2, runs: 1, shrinkRuns: 0, faults: ['partition'], reportDirectory, ...options })
 const scenarioOf = (...steps) => ({ seed: 1, members: 2, steps })
+const notCovered = (text) => ({ code: 'PROPERTY_NOT_COVERED', message: expect.stringContaining(text) })
 const expectWarning = (text) => expect(warnings).toEqual([expect.stringContaining(text)])
 
 describe('A program that does nothing', () => {
@@ -29,7 +30,7 @@ describe('A program that does nothing', () => {
   const EXITED = 'm0 exited with code 0 (stderr: Error: URL is not set)'
   const running = (code) => {
     const entry = save(code)
-    return { program: () => ({ entry }) }
+    return { program: () => ({ entry, mayExit: true }) }
   }
 
   it.each([
@@ -41,17 +42,11 @@ describe('A program that does nothing', () => {
     expectWarning(`nothing that a fault could disturb: ${text}`)
   })
 
-  it.each([
-    [0, 1],
-    [20_000, 0],
-  ])('but joins and fails after %i ms gets %i warnings', async (ms, count) => {
-    await search(
-      running(`import { Cluster } from 'rollcall'
-        const cluster = new Cluster({ seeds: 'm0' })
-        await cluster.start()
-        setTimeout(() => { ${GIVES_UP}; cluster.leave() }, ${ms})`),
+  it('fails unless it may exit', async () => {
+    const entry = save(GIVES_UP)
+    await expect(search({ program: () => ({ entry }) })).rejects.toThrow(
+      /m0 exited with code 0 without being told to stop\n.*URL is not set[^]*mayExit: true/,
     )
-    expect(warnings.filter((text) => text.includes(EXITED))).toHaveLength(count)
   })
 
   it('gets it beside a backend that works', async () => {
@@ -66,9 +61,10 @@ describe('A program that does nothing', () => {
     expectWarning('m0 sent no packet')
   })
 
-  it('may be missing altogether', async () => {
-    await search({ program() {} })
-    expectWarning('program returned undefined for every host')
+  it('must not be missing altogether', async () => {
+    await expect(search({ program() {} })).rejects.toMatchObject(
+      notCovered('program returned undefined for every host'),
+    )
   })
 
   it('explains why no call succeeded', async () => {
@@ -83,52 +79,144 @@ describe('A program that does nothing', () => {
   })
 })
 
-it('warns of a payload whose calls all fail, with their error', async () => {
-  await search({
-    service: () => ({ read() {} }),
-    calls: ['read', 'put'],
-    clients: 1,
-    call: (store, name) => store[name](),
+describe('A payload', () => {
+  const store = { service: () => ({ read() {} }), calls: ['read', 'put'], call: (service, name) => service[name]() }
+  const calls = Array.from({ length: 60 }, (_, index) => ({
+    atMs: 20_000 + index,
+    do: 'call',
+    host: 'm0',
+    with: store.calls[index % 2],
+  }))
+  const partitioned = scenarioOf({ atMs: 3000, do: 'partition', groups: [['m0']] }, ...calls)
+
+  it('must succeed at least once', async () => {
+    await expect(search({ ...store, clients: 1 })).rejects.toMatchObject(
+      notCovered('calls with "put" succeeded; one failed with: service[name] is not a function'),
+    )
   })
-  expectWarning('calls with "put" succeeded; one failed with: store[name] is not a function')
+
+  it('may be refused by all hosts but one', async () => {
+    const service = ({ name }) => ({ read() {}, ...(name === 'm4' && { put() {} }) })
+    for (const seed of [1, 2, 3]) await search({ ...store, service, members: 5, seed })
+    expect(warnings).toEqual([])
+  })
+
+  it('may be refused throughout one scenario, if its fault is the reason', async () => {
+    const service = ({ cluster }) => ({ read() {}, put: () => expect(cluster.size).toBe(2) })
+    expect(await search({ ...store, service, replay: partitioned })).toMatchObject({ calls: { succeeded: 30 } })
+    await expect(search({ ...store, replay: partitioned })).rejects.toMatchObject(notCovered('None of 30 calls'))
+  })
 })
 
-it.each([
-  ['finally', () => Promise.resolve([true, false])],
-  ['invariants', () => [[true], [false]]],
-  ['sometimes', () => [false]],
-])('warns once of an array with false from %s', async (option, all) => {
-  await search({ runs: 2, [option]: { all, harmless: () => [true, 0] } })
-  expectWarning('The condition "all" returned an array that contains false')
+describe('One given scenario', () => {
+  const replay = scenarioOf({ atMs: 100, do: 'call', host: 'm0', with: 'buy' })
+  const service = () => ({})
+
+  it('needs the option call for a service', async () => {
+    await expect(search({ service, replay })).rejects.toMatchObject(notCovered('Add the option call'))
+    await expect(play(replay, { service })).rejects.toThrow('Add the option call')
+    expect((await play(replay)).outcome).toEqual({ ok: true })
+  })
+
+  it('only warns if no call succeeds', async () => {
+    const options = { service, call: (shop) => shop.buy() }
+    await search({ ...options, replay })
+    expect((await play(replay, options)).outcome).toEqual({ ok: true })
+    expect(warnings).toEqual(Array(2).fill(expect.stringContaining('shop.buy is not a function')))
+  })
+})
+
+it('A search needs one of its faults to occur', async () => {
+  await expect(search({ faults: ['full-disk'] })).rejects.toMatchObject(notCovered('(full-disk) occurred in 1 run'))
+  expect((await search({ faults: ['full-disk', 'partition'], runs: 2 })).faults['full-disk']).toBe(0)
+})
+
+it('A second argument is not ignored', async () => {
+  await expect(checkProperty({}, { runs: 1000 })).rejects.toThrow('move those options into the first')
+})
+
+describe('A condition that returns an array', () => {
+  it.each([
+    ['finally', () => Promise.resolve([true, false])],
+    ['invariants', () => [[true], [false]]],
+  ])('fails in %s if that contains false', async (option, all) => {
+    await expect(search({ [option]: { harmless: () => [true, 0, undefined], all } })).rejects.toThrow(
+      'all: it returned an array that contains false',
+    )
+  })
+
+  it.each([[[]], [[false, [0]]]])('has not sometimes held with %j', async (result) => {
+    const sometimes = { some: () => [false, [1]], none: () => result }
+    await expect(search({ sometimes })).rejects.toThrow(/^The sometimes condition "none" was never true/)
+  })
+})
+
+describe.each([undefined, new AbortController().signal])('A promise in a condition, with the signal %s,', (signal) => {
+  const service = () => ({ isUp: async () => true })
+  const direct = (sim) => [...sim.services.values()].every((one) => one.isUp())
+  const called = (sim, host) => sim.call(host, (one) => one.isUp())
+
+  it.each([
+    ['invariants', direct],
+    ['sometimes', (sim) => sim.services.size > 0 && direct(sim)],
+    ['finally', direct],
+    ['finally', async (sim) => (await sim.run(13), direct(sim))],
+    ['finally', (sim) => sim.running.every((host) => called(sim, host))],
+    ['finally', (sim) => sim.running.every(async (host) => await called(sim, host))],
+    ['finally', (sim) => sim.running.map((host) => called(sim, host))],
+  ])('is not taken for true in %s (%#)', async (option, test) => {
+    await expect(search({ signal, service, [option]: { test } })).rejects.toThrow('did not await a promise')
+  })
+
+  it('may be awaited or returned', async () => {
+    const tests = [
+      (sim) => sim.service('m0').isUp(),
+      (sim) => sim.service('m0').isUp().then(Boolean),
+      async (sim) => await sim.service('m0').isUp(),
+      (sim) => sim.settle(sim.service('m0').isUp()),
+      (sim) => called(sim, 'm0'),
+      async (sim) => (await Promise.all(sim.running.map((host) => called(sim, host)))).every(Boolean),
+    ]
+    const invariants = { starts: (sim) => void sim.services.get('m0')?.isUp() }
+    expect(await search({ signal, service, invariants, finally: Object.fromEntries(tests.entries()) })).toMatchObject({
+      runs: 1,
+    })
+  })
+})
+
+it.each(['always', 'runUntil'])('%s() takes no promise for true', async (method) => {
+  await using sim = new Simulation({ seed: 1, service: () => ({ isUp: async () => false }) })
+  await sim.run(13)
+  const test = () => sim.hosts.every((host) => sim.service(host).isUp())
+  if (method === 'always') sim.always('up', test)
+  await expect(method === 'always' ? sim.run(13) : sim.runUntil(test)).rejects.toThrow('did not await a promise')
 })
 
 describe('A service that changes its payload', () => {
-  const CHANGE = 'payload was changed: {} became {"id":1}'
+  const mistake = { code: 'SIMULATION_STATE', message: expect.stringContaining('{} became {"id":1}') }
   const changing = (call) => ({ service: () => ({}), calls: [{}], call })
 
-  it('gets one warning, and the very object that the test wrote', async () => {
-    const options = changing((_, payload) => (payload.id = 1))
+  it('gets the very object that the test wrote, unless it is given a copy', async () => {
+    const options = changing((_, payload) => (structuredClone(payload).id = 1))
     const same = (_, calls) => calls.every((call) => call.with === options.calls[0])
-    await search({ ...options, runs: 2, finally: { same } })
-    expectWarning(CHANGE)
+    expect(await search({ ...options, runs: 2, finally: { same } })).toMatchObject({ runs: 2 })
   })
 
-  it('gets it from play, also for a change after the call', async () => {
+  it.each([true, false])('is a mistake in the test, if its final condition returns %s', async (holds) => {
+    const options = { ...changing((_, payload) => (payload.id ??= 1)), seed: 2, finally: { test: () => holds } }
+    await expect(search(options)).rejects.toMatchObject(mistake)
+  })
+
+  it('is one in play, also for a change after the call', async () => {
     const call = (_, payload) => void setTimeout(() => (payload.id = 1), 100)
-    await play(scenarioOf({ atMs: 100, do: 'call', host: 'm0', with: {} }), { service: () => ({}), call })
-    expectWarning(CHANGE)
+    const scenario = scenarioOf({ atMs: 100, do: 'call', host: 'm0', with: {} })
+    await expect(play(scenario, { service: () => ({}), call })).rejects.toMatchObject(mistake)
   })
 
-  it('is named in a failure, although the run that confirms it changes nothing more', async () => {
-    const options = { ...changing((_, payload) => (payload.id ??= 1)), seed: 2, finally: { never: () => false } }
-    await expect(search(options)).rejects.toThrow(CHANGE)
-  })
-
-  it('gets it if the payload is no longer JSON', async () => {
+  it('is one if the payload is no longer JSON', async () => {
     await expect(search({ ...changing((_, payload) => void (payload.self = payload)), runs: 2 })).rejects.toThrow(
-      'nested',
+      'payload was changed',
     )
-    expectWarning('payload was changed')
   })
 })
 

@@ -18,7 +18,6 @@ describe('A fault that does nothing', () => {
     ['cut', [['m0'], []], 'blocks no link'],
     ['cut', [[], ['m0']], 'blocks no link'],
     ['heal', [['m0'], []], 'reconnects nobody'],
-    ...['crash', 'exit', 'vanish', 'leave'].map((method) => [method, ['m0', 'm1'], 'affects only the first host']),
     ...['pause', 'suspend', 'block', 'blockService', 'busy', 'fillDisk', 'disconnect'].map((method) => [
       method,
       ['m0', 0],
@@ -40,6 +39,13 @@ describe('A fault that does nothing', () => {
     expect(process.emitWarning).toHaveBeenCalledWith(expect.anything(), { code: 'SIMULATION_OPTIONS' })
   })
 
+  it.each(['crash', 'exit', 'vanish', 'leave', 'reset'])('is refused for a second host of %s', async (method) => {
+    await using sim = new Simulation({ seed: 1, warm: true })
+    await sim.run(13)
+    expect(() => sim[method]('m0', 'm1')).toThrow(`${method}() takes one host`)
+    expect(sim.running).toHaveLength(3)
+  })
+
   it('is not confused with one that does something', async () => {
     await using sim = new Simulation({ seed: 1, warm: true })
     sim.partition(['m0'], [])
@@ -48,6 +54,7 @@ describe('A fault that does nothing', () => {
     sim.heal(['m0'], ['m1'])
     sim.heal()
     sim.pause('m2', 0.5)
+    new Set(['m0']).forEach(sim.crash, sim)
     sim.hosts.forEach(sim.crash, sim)
     expect(warnings).toEqual([])
   })
