@@ -11,8 +11,9 @@ test('tickets are in order', { timeout: 120_000 }, async ({ signal }) => {
     faults: ['partition', 'pause'],
     service: ({ cluster }) => {
       let last = 0
-      cluster.on('message', ({ reply }) => reply(++last))
-      return { next: () => (cluster.self.name === 'issuer' ? ++last : cluster.ask('issuer', 'next')) }
+      const ticket = cluster.method<void, number>('ticket')
+      ticket.handle(() => ++last)
+      return { next: () => ticket.call('issuer', undefined) }
     },
     calls: ['next'],
     call: (tickets) => tickets.next(),

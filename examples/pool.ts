@@ -4,10 +4,11 @@ import { Cluster } from 'rollcall'
 
 const [name = 'dispatcher', ...seeds] = process.argv.slice(2)
 const cluster = new Cluster({ name, seeds, host: '127.0.0.1', port: 0, profile: 'fast' })
-cluster.on('message', ({ reply }) => {
+const work = cluster.method<string, string>('work')
+work.handle(() => {
   if (name === 'a') process.kill(process.pid, 'SIGKILL') // a crash
   for (const end = Date.now() + 2000; Date.now() < end;); // the job
-  reply(`done by ${name}`)
+  return `done by ${name}`
 })
 process.on('disconnect', () => process.exit())
 await cluster.start()
@@ -29,7 +30,7 @@ if (name === 'dispatcher') {
   async function run(job: string, worker: string): Promise<void> {
     busy.add(worker)
     try {
-      console.log(job, await cluster.ask(worker, job, { timeoutMs: 60_000 }))
+      console.log(job, await work.call(worker, job, { timeoutMs: 60_000 }))
     } catch {
       jobs.push(job) // it may have run, so keep jobs idempotent
     }

@@ -5,23 +5,20 @@ const first = new Cluster({ name: 'cache-1', host: '127.0.0.1', port: 0 })
 const others = ['cache-2', 'cache-3'].map((name) => new Cluster({ name, host: '127.0.0.1', port: 0, seeds: () => [first.self.address] }))
 const members = [first, ...others].map((cluster) => {
   const kept = new Map()
+  const get = cluster.method<string, number>('get', { read: String })
   // In each service: every read goes to the key's owner, which may be this member. The owner looks the value up once.
   // Nothing invalidates an entry, so this suits values that never change.
   const read = async (key = '') => {
     const [owner = cluster.self] = ownersOf(cluster.members(), key)
-    return cluster.ask(owner.name, key, { local: true }).catch(() => lookUp(key, cluster.self.name))
+    return get.call(owner.name, key).catch(() => lookUp(key, cluster.self.name))
   }
-  const readOwn = async (key = '') => {
+  get.handle(async (key) => {
     if (!kept.has(key)) {
       const loading = lookUp(key, cluster.self.name)
       kept.set(key, loading) // the promise, so that concurrent reads share one lookup
       loading.catch(() => kept.delete(key))
     }
     return kept.get(key)
-  }
-  cluster.on('message', ({ how, data, reply }) => {
-    // A rejection in a handler would end the process. Without a reply, the caller looks the key up itself.
-    if (how === 'ask' && typeof data === 'string') readOwn(data).then(reply).catch(console.error)
   })
   return { cluster, read }
 })

@@ -7,8 +7,9 @@ const sim = new Simulation({
   members: 3,
   network: { latencyMs: 5 },
   service: ({ cluster, name }) => {
-    cluster.on('message', ({ reply }) => reply(`${name} replies`))
-    return { askFirst: () => cluster.ask('m0', 'hello', { local: true }) }
+    const greet = cluster.method('greet')
+    greet.handle(() => `${name} replies`)
+    return { askFirst: () => greet.call('m0', 'hello') }
   },
 })
 

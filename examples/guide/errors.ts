@@ -7,7 +7,7 @@ cluster.on('warning', (warning) => console.log(warning.code, warning.message))
 await cluster.start()
 
 try {
-  await cluster.ask('api-9', 'status')
+  await cluster.method('status').call('api-9', 'emails')
 } catch (error) {
   if (!(error instanceof RollcallError && error.code === 'ROLLCALL_NO_MEMBER')) throw error
   console.log(error.code, error.message)

@@ -3,7 +3,8 @@ import { Cluster, oldestOf, ownersOf, suspectsLast } from 'rollcall'
 
 const local = { host: '127.0.0.1', port: 0 }
 const worker = new Cluster({ ...local, name: 'worker' })
-worker.on('message', ({ reply }) => reply('idle'))
+worker.on('message', () => {})
+worker.method('status').handle(() => 'idle')
 await worker.start()
 const cluster = new Cluster({ ...local, name: 'api', seeds: [worker.self.address] })
 await cluster.start()
@@ -12,7 +13,7 @@ const { signal } = new AbortController()
 
 // #region kinds
 cluster.send('worker', { drain: true }) // notifies one member, in order
-await cluster.ask('worker', 'status') // the same, with a reply
+await cluster.method('status').call('worker', 'emails') // a request, with a reply or an error
 await cluster.topic('orders').publish({ id: 7 }) // streams events to those who subscribe
 await cluster.broadcast({ flush: true }) // small and occasional, to all members, in any order
 cluster.presence.set('online/ada', true) // state that ends with this member

@@ -5,12 +5,22 @@
 import { randomUUID } from 'node:crypto'
 import { type FileHandle, open } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { Cluster } from 'rollcall'
+import type { Cluster, Method } from 'rollcall'
 
 interface Deposit {
   /** Drawn by the client, so that both can name the deposit. */
   readonly reference: string
   readonly amount: number
+}
+
+function readDeposit(raw: unknown): Deposit {
+  const { reference, amount } = Object(raw) as Partial<Deposit>
+  if (typeof reference !== 'string' || typeof amount !== 'number') throw new TypeError('a deposit needs a reference and an amount')
+  return { reference, amount }
+}
+
+function depositMethod(cluster: Cluster): Method<Deposit, void> {
+  return cluster.method('deposit', { read: readDeposit })
 }
 
 /** Opens the log at this path, and makes it if there is none. */
@@ -28,17 +38,11 @@ export async function openLedger(cluster: Cluster, folder: string, openLog: Open
       // The disk has only a part of it, so nobody was told that it is kept.
     }
   }
-  cluster.on('message', async ({ data, reply }) => {
-    const { reference, amount } = Object(data) as Partial<Deposit>
-    if (typeof reference !== 'string' || typeof amount !== 'number') return
-    try {
-      await log.appendFile(`\n${JSON.stringify({ reference, amount })}\n`) // what is left of others, before and behind, must not spoil it
-      await log.sync()
-      deposits.set(reference, amount)
-      reply('kept')
-    } catch {
-      reply('not kept') // the disk is full
-    }
+  // If the disk is full, the error goes to the client.
+  depositMethod(cluster).handle(async ({ reference, amount }) => {
+    await log.appendFile(`\n${JSON.stringify({ reference, amount })}\n`) // what is left of others, before and behind, must not spoil it
+    await log.sync()
+    deposits.set(reference, amount)
   })
   return deposits
 }
@@ -58,7 +62,6 @@ export const openFileAndSyncFolder: OpenLog = async (path) => {
 /** Resolves with the reference of the deposit once the ledger has confirmed it. */
 export async function deposit(cluster: Cluster, amount: number, ledger: string): Promise<string> {
   const reference = randomUUID()
-  const answer = await cluster.ask(ledger, { reference, amount })
-  if (answer !== 'kept') throw new Error(`${ledger} has ${String(answer)} the deposit`)
+  await depositMethod(cluster).call(ledger, { reference, amount })
   return reference
 }

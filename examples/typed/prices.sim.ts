@@ -2,11 +2,11 @@
 // #region property
 import assert from 'node:assert/strict'
 import type { PropertyOptions, SearchFaults } from 'rollcall/sim'
-import { type Message, type Metadata, type Order, type Prices, startPrices } from './prices.js'
+import { type Metadata, type Order, type Prices, startPrices } from './prices.js'
 
 const TWO_TEAS: Order = { item: 'tea', count: 2 }
 
-const property: PropertyOptions<Prices, Metadata, SearchFaults, Order, Message> = {
+const property: PropertyOptions<Prices, Metadata, SearchFaults, Order> = {
   members: 3,
   faults: 'harsh',
   options: () => ({ metadata: { role: 'prices' } }),

@@ -163,7 +163,7 @@ async function seriesOfRun(sim, scrapeSeconds: number, atSeconds: number) {
       if (second % scrapeSeconds !== (14 * index) % scrapeSeconds) continue
       const labels = { job: 'shop', instance: host }
       const text = sim.running.includes(host) ? prometheusText(sim.cluster(host).stats(), { labels }) : ''
-      const lines = [...text.matchAll(/^(rollcall_(?:members|joins|leaves|observer|pool)\S*) (\S+)$/gm)]
+      const lines = [...text.matchAll(/^(rollcall_(?:calls|members|joins|leaves|observer|pool)\S*) (\S+)$/gm)]
       for (const [, name] of scraped.get(host) ?? []) samples.get(name)[second / STEP_SECONDS] = 'stale'
       for (const [, name, value] of lines) {
         if (!samples.has(name)) samples.set(name, [])
@@ -205,6 +205,25 @@ it.each([30, 120, 180])('a split that is scraped every %i s fires both alerts', 
   await using sim = deployment()
   sim.partition(podNames(2))
   await expectAlertsOfRun(sim, scrapeSeconds, ['ClusterSplit', 'ListsDiffer'])
+})
+
+it.each([
+  ['fires while one of four members times out, and resolves', 411_000, ['CallsFail']],
+  ['stays silent if that lasts ten seconds', 10_000, []],
+])('CallsFail %s', async (_, forMs, alerts) => {
+  const hosts = podNames(4)
+  await using sim = new Simulation({ seed: 1, members: hosts, warm: true, options: ordinaryOptions, checks: false })
+  await sim.run(100)
+  for (const host of hosts)
+    sim
+      .cluster(host)
+      .method('take')
+      .handle(() => 1)
+  const take = sim.cluster(hosts[0]).method('take')
+  for (let second = 1; second < 900; second++)
+    sim.at(1000 * second, () => void take.call(hosts[second % 4], 1).catch(() => {}))
+  sim.at(71_000, () => sim.slowService(hosts[1], forMs, 3000))
+  await expectTimeline(sim, { 60: [], 240: [], 540: alerts, 840: [] })
 })
 
 /** A front end whose pool calls three workers twice a second, while `isBusy` holds. */

@@ -1,4 +1,4 @@
-/** The order of "Shut down a service", with the file that the section shows. Each HTTP request includes an `ask()`. */
+/** The order of "Shut down a service", with the file that the section shows. Each HTTP request calls a method. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

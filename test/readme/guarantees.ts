@@ -63,6 +63,7 @@ export const GUARANTEE_TESTS = {
     ['layers/routes/relays.slow.test.ts', 'the sender and ask() name the peer and the MTU'],
   ],
   'Direct messages arrive once and in order': [
+    ['layers/direct/may-have-run.slow.test.ts', 'says whether the handler may have run'],
     ['layers/direct/direct.slow.test.ts', 'arrive once and in order under loss'],
     ['layers/direct/direct.slow.test.ts', 'are refused at a full queue, which delays no other peer'],
   ],

@@ -140,7 +140,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
     ...partsOf('ProtocolOptions').filter(({ name }) => name === 'profile').map(optionRow),
   ],
   'call-options': () => {
-    const types = { start: 'StartOptions', waitFor: 'WaitOptions', ask: 'AskOptions', askAll: 'AskAllOptions', leave: 'LeaveOptions' }
+    const types = { start: 'StartOptions', waitFor: 'WaitOptions', call: 'CallOptions', ask: 'AskOptions', askAll: 'AskAllOptions', leave: 'LeaveOptions' }
     return Object.entries(types).flatMap(([call, type]) => options(type).map((row) => [call, ...row]))
   },
   'settled-options': () => options('SettledOptions'),

@@ -10,6 +10,7 @@ import * as leases from './rows/leases.ts'
 import * as membership from './rows/membership.ts'
 import * as messages from './rows/messages.ts'
 import * as metadata from './rows/metadata.ts'
+import * as methods from './rows/methods.ts'
 import { shardedStore } from './rows/store.ts'
 
 export const TABLE: Readonly<Record<string, Pattern>> = {
@@ -37,6 +38,8 @@ export const TABLE: Readonly<Record<string, Pattern>> = {
   'Workers by role': calls.roles,
   'Counting on the owner': calls.counter,
   'A shutdown in steps': calls.shutdown,
+  'A retry by mayHaveRun': methods.retry,
+  'Calling all members': methods.callAll,
 }
 
 export const scenarioOf = ({ members = 3 }: Pattern, { seed = 1, steps }: Mistake) => ({ seed, members, steps })
