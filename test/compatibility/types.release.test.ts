@@ -15,7 +15,6 @@ const REMOVED_TYPES = [
   'DeprecatedStarted',
   'FaultChoice',
   'Final',
-  'MethodOptions',
   'PoolStats',
   'Presence',
   'Timers',
