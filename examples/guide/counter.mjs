@@ -20,14 +20,15 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 
 // Sharding: each key is counted by its owner.
 const counts = new Map()
-cluster.on('message', ({ data: key, reply }) => {
+const increment = cluster.method('increment')
+increment.handle((key) => {
   counts.set(key, (counts.get(key) ?? 0) + 1)
-  reply(`${NAME} counted ${counts.get(key)}`)
+  return `${NAME} counted ${counts.get(key)}`
 })
 export async function count(key) {
   const counters = cluster.members().filter(({ metadata }) => metadata?.role === 'counter')
   const [owner = cluster.self] = ownersOf(counters, key)
-  return cluster.ask(owner.name, key, { local: true })
+  return increment.call(owner.name, key)
 }
 
 // The singleton job: only the holder of the lease runs it.

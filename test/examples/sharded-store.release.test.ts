@@ -1,11 +1,14 @@
 /** Real processes of the sharded store, made from the tarball and the page alone. */
 import { once } from 'node:events'
+import { copyFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { ORDINARY_KEY, podName } from '../ordinary.ts'
 import { pack, Project } from '../package/packed.ts'
 import { kill, launch } from '../processes/launch.ts'
 import { freePort } from '../readme/programs.ts'
+import { read } from '../repository.ts'
 import { shown } from './patterns/code.ts'
 
 const PAGE = 'src/docs/sharding.md'
@@ -74,15 +77,68 @@ class Fleet {
   }
 }
 
+/** Three stores, set up as the page says. */
+async function startFleet(project: Project): Promise<Fleet> {
+  await project.install(await pack(project.folder))
+  const copy = /^cp (\S+) \.$/m.exec(read(PAGE))[1]
+  copyFileSync(join(project.folder, copy), join(project.folder, basename(copy)))
+  project.write('store-server.mjs', shown(PAGE, "from './sharded-store.mjs'"))
+  const fleet = new Fleet(project.folder, await freePort(4))
+  await Promise.all([0, 1, 2].map((index) => fleet.start(index)))
+  return fleet
+}
+
+it.skipIf(process.platform === 'win32')(
+  'No cart loses an item while its client reads, extends and writes it through a join and a rolling restart',
+  async () => {
+    using project = new Project()
+    const fleet = await startFleet(project)
+    const damaged = []
+    let [isOver, extended] = [false, 0]
+
+    /** Its requests go to the members in turn, also to one that is starting or stopping. */
+    async function shop(carts) {
+      /** By cart: what it held last, and what a failed put may have made of it. */
+      const allowed = new Map(carts.map((cart) => [cart, ['']]))
+      let turn = 0
+      const nextMember = () => fleet.inRotation[turn++ % fleet.inRotation.length]
+      for (let item = 0; !isOver; item++) {
+        const cart = carts[item % carts.length]
+        const { status, text } = await fleet.request(nextMember(), cart)
+        if (![200, 404].includes(status)) continue
+        if (!allowed.get(cart).includes(text)) damaged.push(`${cart}: "${text}", not "${allowed.get(cart)[0]}"`)
+        const longer = `${text}${item},`
+        const isStored = (await fleet.request(nextMember(), cart, longer)).status === 204
+        allowed.set(cart, isStored ? [longer] : [...allowed.get(cart), longer])
+        if (isStored) extended++
+      }
+    }
+
+    const clients = Array.from({ length: 8 }, (_, client) => shop(KEYS.filter((_key, index) => index % 8 === client)))
+    const afterTwoRounds = () => {
+      const goal = extended + 2 * KEYS.length
+      return expect.poll(() => extended, { timeout: PATIENCE_MS }).toBeGreaterThan(goal)
+    }
+    try {
+      await afterTwoRounds()
+      await fleet.start(3).then(afterTwoRounds)
+      for (const index of [0, 1, 2, 3]) {
+        await fleet.stop(index)
+        await fleet.start(index).then(afterTwoRounds)
+      }
+    } finally {
+      isOver = true
+      await Promise.all(clients)
+    }
+    expect(damaged).toEqual([])
+  },
+)
+
 it.skipIf(process.platform === 'win32')(
   'Four processes lose no acknowledged write through a join, a pause of 5 s and a rolling restart',
   async () => {
     using project = new Project()
-    await project.install(await pack(project.folder))
-    project.write('sharded-store.mjs', shown(PAGE, 'function shardedStore'))
-    project.write('store-server.mjs', shown(PAGE, "from './sharded-store.mjs'"))
-    const fleet = new Fleet(project.folder, await freePort(4))
-    await Promise.all([0, 1, 2].map((index) => fleet.start(index)))
+    const fleet = await startFleet(project)
 
     /** By key: the last acknowledged value, and the later ones whose put has failed, which may still take effect. */
     const allowed = new Map(KEYS.map((key) => [key, ['']]))

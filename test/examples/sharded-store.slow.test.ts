@@ -2,15 +2,18 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ownersOf } from '../../src/index.ts'
+import { sample } from '../full.ts'
+import { ORDINARY_KEY, ordinaryMetadata, podNames } from '../ordinary.ts'
+import { read } from '../repository.ts'
 import { answersNode } from '../sim/node/hosts.ts'
-import { evaluate, shown } from './patterns/code.ts'
+import { evaluate } from './patterns/code.ts'
 
 answersNode()
 
-const CODE = shown('src/docs/sharding.md', 'function shardedStore')
+const CODE = read('examples/guide/sharded-store.mjs')
 const KEYS = Array.from({ length: 50 }, (_, index) => `cart:${index}`)
 
-async function start(members, options = {}) {
+async function start(members, options = {}, runMs = 3000) {
   const sim = new Simulation({
     seed: 1,
     members,
@@ -18,7 +21,7 @@ async function start(members, options = {}) {
     service: ({ cluster }) => evaluate(CODE, { cluster }, 'shardedStore(cluster)'),
     ...options,
   })
-  await sim.run(2000)
+  await sim.run(runMs)
   return sim
 }
 
@@ -56,20 +59,80 @@ it('keeps the writes of a brief removal', async () => {
   expect(await valuesAt(sim, 'm2')).toEqual(new Set(['meanwhile']))
 })
 
-it('passes on a key from a peer with another list, although its own list has not changed', async () => {
-  const hidesM2 = (name) => (name === 'm0' ? { admit: (member) => member.name !== 'm2' } : {})
-  await using sim = await start(3, { options: (name) => ({ metadata: { role: 'store' }, ...hidesM2(name) }) })
-  const strays = KEYS.filter((key) => ownersOf(sim.cluster('m0').members(), key)[0].name === 'm1')
-  await putAll(sim, 'm0', 'found', strays)
+it.each(sample([2, 10, 50], 2))(
+  'loses no item of a cart while one of %d stores joins, and another hands over',
+  async (size) => {
+    const [newcomer, ...names] = podNames(size)
+    const options = (name) => ({ keys: [ORDINARY_KEY], metadata: { ...ordinaryMetadata(name), role: 'store' } })
+    await using sim = await start(names, { options, warm: true })
+    const extend = (host, item) =>
+      sim.call(host, (store) =>
+        Promise.all(KEYS.map(async (key) => store.put(key, `${(await store.get(key)) ?? ''}${item}`))),
+      )
+    await extend(names[0], 'tea ')
+    sim.add(newcomer)
+    await sim.runUntil(() => sim.cluster(names[0]).size === size)
+    await extend(names[0], 'milk ')
+    const left = sim.call(names[0], (store) => store.handOver())
+    await extend(newcomer, 'rice')
+    expect(await left).toBe(0)
+    await sim.settle(sim.cluster(names[0]).leave())
+    expect(await valuesAt(sim, newcomer)).toEqual(new Set(['tea milk rice']))
+  },
+)
+
+it('keeps a key deleted although an older copy returns, and forgets the deletion later', async () => {
+  await using sim = await start(3)
+  await putAll(sim, 'm0', 'old')
+  sim.partition(['m1'])
+  await sim.runUntil(() => sim.cluster('m0').size === 2 && sim.cluster('m2').size === 2)
+  await sim.call('m0', (store) => Promise.all(KEYS.map((key) => store.delete(key))))
+  sim.heal()
+  await sim.runUntil(() => sim.converged())
   await sim.run(2000)
-  expect(await valuesAt(sim, 'm2', strays)).toEqual(new Set(['found']))
+  expect(await valuesAt(sim, 'm1')).toEqual(new Set([undefined]))
+
+  await sim.run(601_000)
+  const startMs = sim.now
+  await Promise.all(sim.running.map((host) => sim.call(host, (store) => store.handOver())))
+  expect(sim.now - startMs).toBeLessThan(1000)
 })
 
-it('acknowledges no put after its hand-over, from a peer that does not know of it', async () => {
-  const missesDraining = (name) => (name === 'm0' ? { readMetadata: ({ role }) => ({ role }) } : {})
-  await using sim = await start(2, { options: (name) => ({ metadata: { role: 'store' }, ...missesDraining(name) }) })
-  await sim.call('m1', (store) => store.handOver())
-  await expect(putAll(sim, 'm0', 'late', [keyOf('m1', ['m0', 'm1'])])).rejects.toThrow('is stopping')
+it('gives no empty answer on a new store that has not found the older ones', async () => {
+  await using sim = await start(2)
+  await putAll(sim, 'm0', 'kept')
+  sim.add('m2')
+  sim.partition(['m2'])
+  await sim.run(6000)
+  await expect(valuesAt(sim, 'm2')).rejects.toThrow('it is starting')
+  sim.heal()
+  await sim.runUntil(() => sim.converged(), { withinMs: 60_000 })
+  expect(await valuesAt(sim, 'm2')).toEqual(new Set(['kept']))
+})
+
+it.each([
+  ['hides a store', { admit: (member) => member.name !== 'm2' }],
+  ['does not see that a store is stopping', { readMetadata: ({ role }) => ({ role }) }],
+])('acknowledges no put from a peer that %s', async (_, own) => {
+  await using sim = await start(3, { options: (name) => ({ metadata: { role: 'store' }, ...(name === 'm0' && own) }) })
+  await sim.call('m1', (store) => void store.handOver())
+  await sim.run(500)
+  await expect(putAll(sim, 'm0', 'late', [keyOf('m2', ['m0', 'm1', 'm2'])])).rejects.toThrow('is not ready')
+})
+
+it('does not repeat a put that may have taken effect', async () => {
+  await using sim = await start(2)
+  const key = keyOf('m1', ['m0', 'm1'])
+  sim.link('m1', 'm0', { latencyMs: 1500 })
+  await expect(putAll(sim, 'm0', 'once', [key])).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT', mayHaveRun: true })
+})
+
+it('rejects a wrong key or value at once', async () => {
+  await using sim = await start(2)
+  const startMs = sim.now
+  await expect(putAll(sim, 'm0', 1, [{}])).rejects.toMatchObject({ code: 'ROLLCALL_OPTIONS' })
+  await expect(putAll(sim, 'm0', new Set())).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE' })
+  expect(sim.now - startMs).toBeLessThan(100)
 })
 
 it('sends a put that is refused to the next owner', async () => {
@@ -85,12 +148,12 @@ it('sends a put that is refused to the next owner', async () => {
 it('keeps the keys that are refused, and counts them when its time is up', async () => {
   await using sim = await start(2)
   await putAll(sim, 'm0', 'kept')
-  sim.on('packet', ({ from }) => (from === 'm1' && sim.now < 4000 ? { delayMs: 300 } : 'pass'))
+  sim.on('packet', ({ from }) => (from === 'm1' && sim.now < 5000 ? { delayMs: 300 } : 'pass'))
   const first = sim.call('m0', (store) => store.handOver())
   await sim.run(1)
   const left = await Promise.all([first, sim.call('m1', (store) => store.handOver())])
   expect(left[0] + left[1]).toBe(KEYS.length)
-  expect(sim.now).toBeLessThan(2000 + 21_000)
+  expect(sim.now).toBeLessThan(3000 + 21_000)
 })
 
 it('hands over more keys than one request after another could', async () => {
@@ -101,14 +164,26 @@ it('hands over more keys than one request after another could', async () => {
   expect(await valuesAt(sim, 'm0', keys)).toEqual(new Set(['moved']))
 })
 
-it('keeps the order of one process when its clock is set back, and reports a put that loses', async () => {
+it('orders writes as they arrive, whatever the clocks say', async () => {
   await using sim = await start(2)
   await putAll(sim, 'm0', 'first')
   sim.leapWallClock('m0', -60_000)
-  expect(new Set(await putAll(sim, 'm0', 'second'))).toEqual(new Set([true]))
-  expect(new Set(await putAll(sim, 'm1', 'third'))).toEqual(new Set([true]))
-  expect(new Set(await putAll(sim, 'm0', 'fourth'))).toEqual(new Set([false]))
-  expect(await valuesAt(sim, 'm0')).toEqual(new Set(['third']))
+  sim.leapWallClock('m1', 60_000)
+  for (const [host, value] of Object.entries({ m0: 'second', m1: 'third' }).concat([['m0', 'fourth']])) {
+    expect(new Set(await putAll(sim, host, value))).toEqual(new Set([true]))
+    expect(await valuesAt(sim, 'm0')).toEqual(new Set([value]))
+  }
+})
+
+it('reports a put that a later one of the same process has overtaken', async () => {
+  await using sim = await start(1, {}, 1500)
+  // The store is warm after 2 s. The first put waits for its next try then, and the second comes before that.
+  const results = await sim.call('m0', async (store) => {
+    const first = store.put('key', 'first')
+    await new Promise((resolve) => setTimeout(resolve, 550))
+    return [await store.put('key', 'second'), await first, await store.get('key')]
+  })
+  expect(results).toEqual([true, false, 'second'])
 })
 
 it('serves a member with another role, stores nothing there, and ignores other messages', async () => {

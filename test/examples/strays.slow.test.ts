@@ -59,7 +59,7 @@ it.each([
     const reply = await sim.call('m0', () => fetch(`http://m0:8080/${count}`, { method: 'POST' }))
     expect([200, 404]).toContain(reply.status)
   }
-  expect(Object.values(sim.cluster('m0').stats().poolsByName)[0].retries).toBe(0)
+  expect(Object.values(sim.cluster('m0').stats().poolsByName).filter(({ retries }) => retries > 0)).toEqual([])
   expect(sim.running).toEqual(sim.hosts)
 })
 

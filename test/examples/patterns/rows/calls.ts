@@ -107,14 +107,20 @@ export const counter: Pattern = {
       run.check(holders.length <= 1, `${holders.length} members hold the lease`)
       const ask = (host) => run.sim.call(host, ({ count }) => count(key)).catch(({ message }) => message)
       const answers = await Promise.all(hosts.map(ask))
-      // Excuse: lists can differ, and ask() rejects if the owner crashes or leaves.
+      // Excuse: lists can differ, and a call rejects if the owner crashes or leaves.
       if (!run.isCalm(1000 + run.now - startMs)) return
       const owner = answers[0]?.split(' ')[0]
       const isCounted = hosts.every((_, index) => answers.includes(`${owner} counted ${index + 1}`))
       run.check(isCounted, `the answers are: ${answers.join(', ')}`)
     })
   },
-  mistakes: { 'cannot ask itself': { edit: [', { local: true }', ''], steps: [], finds: /the answers are/ } },
+  mistakes: {
+    'leaves itself out of the list': {
+      edit: ['cluster.members()', 'cluster.peers()'],
+      steps: [],
+      finds: /the answers are/,
+    },
+  },
 }
 
 /** The longest request of the balancer, and the checks that it takes to notice a failed host. */

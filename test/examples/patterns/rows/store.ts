@@ -1,43 +1,57 @@
 import { ordinaryMetadata } from '../../../ordinary.ts'
-import { evaluate, shown } from '../code.ts'
+import { read as readFile } from '../../../repository.ts'
+import { evaluate } from '../code.ts'
 import type { Pattern } from '../pattern.ts'
 import { pick } from '../run.ts'
-import { isolate } from '../scenarios.ts'
+import { add, inOrder, isolate, stop } from '../scenarios.ts'
 
 const KEYS = Array.from({ length: 24 }, (_, index) => `cart:${index}`)
-/** The page allows "about a second after the lists agree". A move that has just timed out takes another. */
-const MOVED_MS = 3000
+/** After a fault, lists agree a moment before the stores know it, and a move that has just timed out is repeated. */
+const RECOVERY_MS = 3000
 const HAND_OVER_MS = 20_000
+/** By then, the first stores have found each other. */
+const START_MS = 3000
 
 export const shardedStore: Pattern = {
-  goal: 'a read returns the last acknowledged put',
-  code: shown('src/docs/sharding.md', 'function shardedStore'),
+  goal: 'a read returns the last acknowledged write',
+  code: readFile('examples/guide/sharded-store.mjs'),
   options: (host) => ({ metadata: { ...ordinaryMetadata(host), role: 'store' } }),
   setUp(run, code) {
-    /** A put's value is its index. */
-    const puts = []
-    /** By key: the acknowledged puts that no excuse covers. */
-    const owed = new Map(KEYS.map((key) => [key, []]))
+    /** A put's value is its index. A deletion has none. `endMs` is set once a write is acknowledged. */
+    const writes = []
+    const writesOf = (key) => writes.filter((write) => write.key === key)
+    const hasHadFault = () => run.faults.since(-Infinity).length > 0
 
-    // Excuse: puts of different processes are ordered by their clocks, which must never be set back.
-    const beats = (put, other) =>
-      put.value > other.value &&
-      (put.host === other.host || put.wallMs > other.wallMs) &&
-      !(run.faults.hasClockGoneBack && puts.some(({ key, host }) => key === put.key && host !== put.host))
+    // Excuse: across a fault, the clocks decide. A write's version is at most that of the fastest clock so far.
+    const versionAtMost = (write) =>
+      Math.max(...writesOf(write.key).flatMap(({ startMs, clockMs }) => (startMs <= write.endMs ? [clockMs] : [])))
+    // Excuse: a rejected write may take effect at any time.
+    const supersedes = (write, other) =>
+      write.startMs > other.endMs && (!hasHadFault() || write.clockMs > versionAtMost(other))
 
-    async function write(host, store) {
-      const put = { value: puts.length, key: pick(KEYS), host, wallMs: Date.now(), isExcused: false }
-      puts.push(put)
-      if (await store.put(put.key, put.value).catch(() => false)) owed.get(put.key).push(put)
+    async function write(store, clockMs) {
+      const value = Math.random() < 0.15 ? undefined : writes.length
+      const entry = { index: writes.length, key: pick(KEYS), value, clockMs, startMs: run.now, endMs: Infinity }
+      writes.push(entry)
+      const done = value === undefined ? store.delete(entry.key) : store.put(entry.key, value)
+      if (await done.catch(() => false)) entry.endMs = run.now
     }
 
-    async function read(store, key) {
-      const [startMs, before] = [run.now, [...owed.get(key)]]
+    async function read({ cluster }, store, key) {
+      const startMs = run.now
       const value = await store.get(key).catch((error) => error)
-      if (!run.isCalm(MOVED_MS + run.now - startMs)) return
-      run.check(!(value instanceof Error), `get() fails without a fault: ${value}`)
-      const lost = before.find((put) => !put.isExcused && (puts[value] === undefined || beats(put, puts[value])))
-      run.check(lost === undefined, `put ${lost?.value} of ${key} is lost, and a read returns ${value}`)
+      const isCalm = run.isCalm(RECOVERY_MS + run.now - startMs)
+      if (hasHadFault() && !isCalm) return
+      if (value instanceof Error) {
+        // Excuse: the member itself has stopped, or all stores are stopping.
+        const isExcused = cluster.state !== 'running' || run.faults.serving.length === 0
+        return run.check(isExcused, `get() fails without a fault: ${value}`)
+      }
+      const owed = writesOf(key).filter(({ endMs, isExcused }) => endMs < startMs && !isExcused)
+      const sources = writesOf(key).filter((source) => source.value === value)
+      const isLatest = sources.some((source) => !owed.some((later) => supersedes(later, source)))
+      const isRight = isLatest || (value === undefined && owed.length === 0)
+      run.check(isRight, `write ${owed.at(-1)?.index} of ${key} is lost, and a read returns ${value}`)
     }
 
     return async (host) => {
@@ -53,7 +67,7 @@ export const shardedStore: Pattern = {
       let isExcused = true
       // Excuse: the process that holds a key is killed, or cannot hand it over.
       host.signal.addEventListener('abort', () => {
-        for (const put of puts) put.isExcused ||= isExcused && entries.has(put.key)
+        for (const each of writes) each.isExcused ||= isExcused && entries.has(each.key)
       })
       process.once('SIGTERM', async () => {
         const startMs = run.now
@@ -64,25 +78,33 @@ export const shardedStore: Pattern = {
         isExcused = hadObstacle && run.now - startMs >= HAND_OVER_MS - 100
         await host.cluster.leave()
       })
+      let clockMs = 0
       // Most writes come during faults and changes. Too many others would replace a lost value before it is read.
-      run.every(host, 250, () => !run.isEnding && (!run.isCalm(1500) || Math.random() < 0.1) && write(host, store))
+      run.every(host, 250, () => {
+        if (run.isEnding || (run.isCalm(1500) && Math.random() >= 0.1)) return
+        clockMs = Math.max(clockMs, Date.now())
+        return write(store, clockMs)
+      })
       let reads = Math.floor(Math.random() * KEYS.length)
-      run.every(host, 400, () => run.isCalm(MOVED_MS) && read(store, KEYS[reads++ % KEYS.length]))
+      const readNext = () => read(host, store, KEYS[reads++ % KEYS.length])
+      run.every(host, 400, readNext)
+      // A key is on its way for milliseconds only, so a deployment gets more reads.
+      const isDeploying = () => run.now > START_MS && !hasHadFault()
+      run.every(host, 50, () => isDeploying() && !run.isCalm(300) && readNext())
+      for (const event of ['join', 'update'])
+        host.cluster.on(event, () => isDeploying() && KEYS.forEach(() => void readNext()))
     }
   },
   mistakes: {
-    'lets a moved value overwrite a newer one': {
-      edit: [/const isLate = .*/, 'const isLate = false'],
-      steps: isolate(1000, 'm1', 7000),
-      finds: /put \d+ of cart:\d+ is lost, and a read returns \d/,
+    'serves a key without asking its former owner': {
+      edit: ['await collect(view, key)', 'isWarm = true'],
+      steps: inOrder(add(6000, 'm3'), stop(9000, 'm1')),
+      finds: /is lost, and a read returns undefined/,
     },
-    'moves keys on settled views': {
-      edit: [
-        /cluster\.on\('join', .*/,
-        'void (async () => { for await (const _ of cluster.settled()) hasStrays = true })()',
-      ],
-      steps: isolate(5000, 'm1', 4700),
-      finds: /is lost/,
+    'lets a moved value overwrite a newer one': {
+      edit: [/if \(entry\.version <= .*/, ''],
+      steps: isolate(4000, 'm1', 7000),
+      finds: /write \d+ of cart:\d+ is lost, and a read returns \d/,
     },
   },
 }
