@@ -71,8 +71,10 @@ describe.each([
     expect(successor.size).toBe(4)
   })
 
-  it('holds 16 MiB at most, and reports the loss at both ends', async () => {
-    const { sim, successor, received, warnings } = await restarted(more)
+  it('holds 16 MiB at most once start() has resolved, and reports the loss at both ends', async () => {
+    const { sim, successor, started, received, warnings } = await restarted(more, { start: { joinTimeoutMs: 311 } })
+    await sim.settle(started)
+    warnings.length = 0
     for (let count = 0; count < 17; count++) void successor.topic('orders').publish(new Uint8Array(1_000_000))
     void successor.topic('orders').publish('last')
     await sim.run(7013)

@@ -114,18 +114,18 @@ describe.each(
     const warnings = warningsOf(a)
     listen(c)
     sim.vanish('m1')
-    expect(range(17).filter(() => a.send('m1', LARGE))).toEqual(range(15))
+    expect(range(81).filter(() => a.send('m1', LARGE))).toEqual(range(79))
     const waiting = codeOf(a.ask('m1', LARGE, { timeoutMs: 60_000 }))
     expect(await sim.settle(a.ask('m2', 'quick', { timeoutMs: 5 }))).toBe('quick')
     expect(await sim.settle(waiting)).toBe('ROLLCALL_NO_MEMBER')
-    expect(a.stats()).toMatchObject({ messaging: { rejected: 2, lost: 15 }, streams: { queuedBytes: 0 } })
+    expect(a.stats()).toMatchObject({ messaging: { rejected: 2, lost: 79 }, streams: { queuedBytes: 0 } })
     expect(warnings).toEqual([
       expect.stringContaining('a message to "m1": its queue is full'),
-      expect.stringContaining('15 messages to "m1"'),
+      expect.stringContaining('79 messages to "m1"'),
     ])
     sim.restart('m1')
     await sim.settle(a.waitFor('m1'))
-    expect(range(17).filter(() => a.send('m1', LARGE))).toEqual(range(15))
+    expect(range(81).filter(() => a.send('m1', LARGE))).toEqual(range(79))
   })
 
   it('wait for room if they are requests or replies, also across an asynchronous port', async () => {
@@ -136,12 +136,12 @@ describe.each(
     })
     const received = listen(b, ({ length }) => length)
     listen(a, () => LARGE)
-    expect(range(16).filter(() => a.send('m1', LARGE))).toEqual(range(15))
     const calls = [
-      a.ask('m1', LARGE, { timeoutMs: 20_000 }),
+      ...range(16).map(() => a.ask('m1', LARGE, { timeoutMs: 20_000 })),
       b.ask('m0', 1, { timeoutMs: 20_000 }).then(({ length }) => length),
     ]
-    expect(await town.settled(Promise.all(calls))).toEqual([LARGE.length, LARGE.length])
+    expect(a.stats().messaging.sent).toBe(15)
+    expect(await town.settled(Promise.all(calls))).toEqual(range(17).map(() => LARGE.length))
     expect([received.length, a.stats().messaging.lost]).toEqual([16, 0])
   })
 

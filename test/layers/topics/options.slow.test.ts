@@ -199,3 +199,17 @@ it('An unknown option or a wrong value is an error', async () => {
       expect.objectContaining({ code: 'ROLLCALL_OPTIONS' }),
     )
 })
+
+it('An unreadable message that has waited counts once, however many handlers cannot read it', async () => {
+  await using run = await started()
+  const { sim, sleep, topicOf } = run
+  const read = (data) => {
+    if (data === 'bad') throw new Error('invalid')
+    return data
+  }
+  const topic = sim.cluster('m1').topic('t', { read })
+  for (const _ of range(2)) topic.subscribe(() => sleep(100), { concurrency: 1 })
+  for (const data of ['one', 'two', 'bad']) void topicOf('m0').publish(data)
+  await sim.run(1000)
+  expect(sim.cluster('m1').stats()).toMatchObject({ refused: { messages: 1 }, topics: { gaps: 1 } })
+})

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
 import { Town } from '../../cluster/virtual-clusters.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName } from '../../ordinary.ts'
 import { record } from './support.ts'
@@ -145,6 +146,22 @@ describe.each([false, true])('publish() during start(), with thread: %s,', (thre
     heal()
     await town.run(30_000)
     expect(heard).toEqual(['gap shop'])
+  })
+
+  it('gives a subscriber the message or a gap if the process exits between a join and the end of the start', async () => {
+    const options = (name) => ({ ...ordinaryOptions(name), thread })
+    await using sim = new Simulation({ seed: 1, members: ['cache'], network: { latencyMs: [20, 21] }, options })
+    await sim.run(1000)
+    const heard = record(sim.cluster('cache'))
+    sim.add('shop')
+    await sim.run(1)
+    const shop = sim.cluster('shop')
+    void shop.topic('t').publish(1)
+    await sim.runUntil(() => shop.size === 2, { withinMs: 1000 })
+    expect(shop.state).toBe('starting')
+    sim.exit('shop')
+    await sim.run(10_000)
+    expect(heard).toContainEqual(expect.toBeOneOf([1, 'gap shop']))
   })
 
   it('lets a seeds function await a call that came before it', async () => {
