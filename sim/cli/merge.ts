@@ -15,6 +15,7 @@ import {
   type SavedResult,
   type SeedRange,
 } from './saved-results.ts'
+import { printShared } from './outputs.ts'
 import { resultJson, swarmLines } from './swarm-output.ts'
 
 interface Result extends SavedResult {
@@ -78,7 +79,7 @@ export const merge: Command = command(
         '',
         ...findingLines({ ...finding, file: null, drawn: null, html: null }, console.program, width, flags?.worlds),
       ])
-      print(console.output, [...swarmLines(tally, course, width, flags?.worlds.kinds), ...failures])
+      printShared(console.output, [...swarmLines(tally, course, width, flags?.worlds.kinds), ...failures])
     }
     return tally.status
   },

@@ -1,4 +1,5 @@
 /** The error of a property test. */
+import { hideSecretsOf, withoutSecrets } from '../kernel/secrets.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { PlayFailure } from '../play/report.ts'
 import type { PropertyCoverage } from './coverage.ts'
@@ -44,7 +45,8 @@ export class PropertyError extends Error {
     counterexample?: Counterexample,
     cause?: unknown,
   ) {
-    super(message, cause === undefined ? undefined : { cause })
+    super(withoutSecrets(message), cause === undefined ? undefined : { cause })
+    hideSecretsOf(cause)
     this.name = 'PropertyError'
     this.code = code
     this.counterexample = counterexample

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { causeText } from '../../src/thrown.ts'
 import { SimulationError } from '../kernel/errors.ts'
-import { parseScenario, scenarioText } from '../scenario/parse.ts'
+import { parseScenario, sharedScenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Investigation } from './investigate.ts'
 import { isPath } from './options.ts'
@@ -36,10 +36,10 @@ export async function saveFailure(
   const saved: SavedFiles = {}
   try {
     const { scenarioFile, originalFile, reportFile } = await locate()
-    await writeFile(scenarioFile, scenarioText(scenario))
+    await writeFile(scenarioFile, sharedScenarioText(scenario))
     saved.scenarioFile = scenarioFile
     if (original !== undefined) {
-      await writeFile(originalFile, scenarioText(original))
+      await writeFile(originalFile, sharedScenarioText(original))
       saved.originalFile = originalFile
     }
     if (reportFile !== undefined) {

@@ -2,6 +2,7 @@
 import { escaped } from '../../src/characters.ts'
 import { CLEAR_LINE } from '../../src/cli/text.ts'
 import { timeText } from '../kernel/excerpt.ts'
+import { withoutSecrets } from '../kernel/secrets.ts'
 import type { PrintedLine } from '../report/log.ts'
 import { runHandler } from '../service/owner.ts'
 
@@ -13,7 +14,7 @@ export function printHostLine(atMs: number, host: string, { text, isStderr }: Pr
 export function printLine(line: string, streamName: 'stdout' | 'stderr'): void {
   runHandler(() => {
     const stream = process[streamName]
-    writeOrDrop(stream, `${stream.isTTY ? CLEAR_LINE : ''}${escaped(line)}\n`)
+    writeOrDrop(stream, `${stream.isTTY ? CLEAR_LINE : ''}${escaped(withoutSecrets(line))}\n`)
   })
 }
 

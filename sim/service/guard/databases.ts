@@ -74,7 +74,7 @@ function loadedModules(): NodeJS.Require['cache'] {
   return create(mainProcess.execPath).cache
 }
 
-function watchAddon(module: { exports: unknown }, file: string): void {
+export function watchAddon(module: { exports: unknown }, file: string): void {
   const functions = functionsOf(Object(module.exports) as object)
   const remedy = functions.map(([name]) => openerOf(name)).find(Boolean)?.remedy
   if (remedy === undefined) return

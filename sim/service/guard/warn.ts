@@ -1,4 +1,5 @@
 /** Warns once of each API that escapes the simulation without failing the run. */
+import { withoutSecrets } from '../../kernel/secrets.ts'
 import { mainProcess } from '../main-process.ts'
 import { presentOwner, runHandler } from '../owner.ts'
 import { callingPackages, type Entry, isCalledByNode, packageNote } from './caller.ts'
@@ -17,9 +18,10 @@ export function warnOutside(api: string, problem: string, entry?: Entry): void {
 
 export function warnOnce(api: string, message: string): void {
   if (warned.has(api)) return
-  warned.set(api, message)
+  const text = withoutSecrets(message)
+  warned.set(api, text)
   // Outside the host, whose own listeners would get it.
-  runHandler(() => mainProcess.emitWarning(message, { code: 'SIMULATION_OUTSIDE' }))
+  runHandler(() => mainProcess.emitWarning(text, { code: 'SIMULATION_OUTSIDE' }))
 }
 
 /** For warnings whose keys come from the user's code: whether this one is new and within the bound. */

@@ -130,6 +130,8 @@ it.each([
     'no key decrypts it; its sender has other keys …',
   ],
   ['it cannot be read (port: set it (or not)). Correct it there', 'it cannot be read (port: set it (or not)) …'],
+  ['"job: stop 7" is not listed; check its seeds', '"job: stop 7" is not listed …'],
+  ['"a\\"; use b" is gone', '"a\\"; use b" is gone'],
   ['the seeds function failed: send EINVAL', 'the seeds function failed: send EINVAL'],
   ['"m9" cannot receive the request: it is not a member', '"m9" cannot receive the request: it is not a member'],
 ])('The advice ends %j', (message, expected) => {

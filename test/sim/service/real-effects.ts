@@ -114,7 +114,7 @@ function formsOf(calls: typeof CHANGES): Record<string, Effect> {
     for (const [how, module, promises] of [
       ['', fs, fs.promises],
       [', taken earlier', taken, takenPromises],
-    ]) {
+    ] as const) {
       if (`${name}Sync` in module) forms[`${name}Sync${how}`] = (place) => module[`${name}Sync`](...argumentsOf(place))
       if (name in promises) forms[`promises.${name}${how}`] = (place) => promises[name](...argumentsOf(place))
       if (name in module)

@@ -4,7 +4,7 @@ import http from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { watchDatabases } from '../../../../sim/node/addons/databases.ts'
+import { watchAddon } from '../../../../sim/service/guard/databases.ts'
 import { Cluster } from '../../../../src/index.ts'
 import { answersNode, hosts } from '../hosts.ts'
 import { deployed, project } from '../projects.ts'
@@ -100,12 +100,11 @@ describe('A direct call', () => {
     expect(await sim.settle(nested.socket.next)).toEqual([])
   })
 
-  it('warns if a native database opens a real file', async () => {
-    const { nested } = await exporting("open: (addon) => addon.databaseOpen('dev.db')")
+  it('cannot open a real file with a native database', async () => {
+    const { nested } = await exporting('open: (addon) => addon.databaseOpen(process.execPath)')
     const module = { exports: { databaseOpen: () => {} } }
-    watchDatabases(module, '/app/node_modules/libsql/addon.node')
-    nested.open(module.exports)
-    expect(warnings).toEqual([expect.stringContaining('A program opened the real file')])
+    watchAddon(module, '/app/node_modules/libsql/addon.node')
+    expect(() => nested.open(module.exports)).toThrow(/through the native addon libsql outside its host/)
   })
 
   it('cannot create a real member', async () => {

@@ -39,8 +39,7 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
       setInterval setImmediate clearTimeout clearInterval clearImmediate AbortSignal Event CustomEvent MessageEvent CloseEvent
       ErrorEvent performance Performance* crypto Crypto SubtleCrypto fetch Request Response FormData Blob File WebSocket
       CompressionStream DecompressionStream navigator Navigator sessionStorage Storage`,
-    refused: 'BroadcastChannel MessageChannel MessagePort',
-    warned: 'localStorage',
+    refused: 'BroadcastChannel MessageChannel MessagePort localStorage',
     limit: 'WeakRef',
   },
   AbortSignal: { harmless: 'abort any', simulated: 'timeout' },

@@ -108,11 +108,6 @@ it.each([
   expect(warningsOf('', [use])).toEqual(['vm.createContext'])
 })
 
-it.runIf(Number.parseInt(process.versions.node, 10) >= 25)('warns of ATTACH in a tag store', () => {
-  const source = "new (get('node:sqlite').DatabaseSync)(':memory:').createTagStore().run`ATTACH ':memory:' AS other`"
-  expect(warningsOf(SIMULATE_NODE, [['', source]])).toEqual(['a node:sqlite file'])
-})
-
 it('A mock gives no warning', () => {
   const prelude = `import { mock } from 'node:test'; mock.method(URL, 'createObjectURL', () => 'blob:1')
     Object.defineProperty(globalThis, 'localStorage', { value: { getItem() {} }, configurable: true })`

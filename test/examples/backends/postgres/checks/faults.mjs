@@ -130,10 +130,19 @@ await test('a failure shows the queries and their hosts, without passwords', asy
   assert.doesNotMatch(failure, /hunter2|real server|builtin_/)
 })
 
+await test('an unknown role is refused once it would bypass row security', async (t) => {
+  const { connect, query } = await start(t, db)
+  const login = { user: 'shop', database: 'postgres' }
+  await connect('m1', login)
+  await query('m0', 'CREATE POLICY nobody ON orders USING (false)')
+  await assert.rejects(connect('m1', login), { code: '28000', message: /role "shop" does not exist.*CREATE ROLE/ })
+  await query('m0', 'CREATE ROLE shop LOGIN')
+  await connect('m1', login)
+})
+
 await test('each smaller difference gives a warning', async (t) => {
   const { connect, query } = await start(t, db)
-  await query('m0', 'CREATE POLICY nobody ON orders USING (false)')
-  assert.match(await warningsOf(() => connect('m0', { user: 'shop' })), /second database[^]*bypasses row security/)
+  assert.match(await warningsOf(() => connect('m0', { user: 'shop' })), /second database/)
   await assert.rejects(connect('m1', { replication: 'database' }), /cannot run replication/)
   for (const [text, warning] of [
     ['SELECT pid FROM pg_stat_activity', /pg_stat_activity/],

@@ -100,13 +100,13 @@ await test("the rollback of a lost host's transaction warns, unless its own conn
   assert.match(await warningsIfSetBy('m1'), /two hours.*Set idle_in_transaction_session_timeout/)
 })
 
-await test('the first connection beyond max_connections warns, and works', async (t) => {
+await test('the first connection beyond max_connections is refused, as by a server', async (t) => {
   const { sim, connect, query } = await start(t, db)
   const quiet = await warningsOf(async () => {
     for (let count = 0; count < 40; count++) await sim.call('m0', async ({ open }) => (await open()).end())
     for (let count = 2; count < 32; count++) await connect('m0')
   })
   assert.equal(quiet, '')
-  assert.match(await warningsOf(() => connect('m1')), /more connections than max_connections/)
-  assert.deepEqual(await query('m1', INCREMENT), [1])
+  await assert.rejects(connect('m1'), { code: '53300', message: /too many clients.*ALTER SYSTEM/ })
+  assert.deepEqual(await query('m0', INCREMENT), [1])
 })
