@@ -1,6 +1,6 @@
 /**
  * Three workers on one machine, each a member, of which one runs a job: `node dist/examples/workers.js`, or
- * `pm2 start dist/examples/workers.js -i 3 --kill-timeout 5000`. A worker that ends is started again.
+ * `pm2 start dist/examples/workers.js -i 3 --kill-timeout 10000`. A worker that ends is started again.
  */
 import processes from 'node:cluster'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -110,7 +110,7 @@ try {
   await run('npm', ['install', '--prefix', folder, '--prefer-offline', '--no-audit', '--no-fund', PM2])
   try {
     const logs = ['--merge-logs', '--output', output, '--error', errors]
-    await deploy('start', RECIPE, '-i', `${NAMES.length}`, '--kill-timeout', '5000', ...logs)
+    await deploy('start', RECIPE, '-i', `${NAMES.length}`, '--kill-timeout', '10000', ...logs)
     for (let reload = 0; reload < reloads; reload++) await deploy('reload', 'workers')
     checkHistory()
   } catch (error) {
