@@ -80,6 +80,8 @@ export class Caller {
         const isAborted = signal?.aborted === true && error === signal.reason
         const isExpected = isAborted || (error instanceof RollcallError && isAllowed(error.code))
         if (!isExpected) check(false, `${call} while ${state} fails with ${error?.stack}`)
+        const isRequest = /^(?:Method\.call|Cluster\.ask)\b/.test(call)
+        if (isRequest && !isAborted) check(typeof error.mayHaveRun === 'boolean', `${call} fails without mayHaveRun`)
       },
     }
   }

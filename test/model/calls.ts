@@ -133,6 +133,29 @@ const MESSAGES: Record<string, Call> = {
   'Message.reply': { run: ({ request }) => request?.reply('pong') },
 }
 
+const call =
+  (method: string, to: 'peer' | 'self', options = {}): Call['run'] =>
+  ({ cluster }, signal) =>
+    cluster.method(method).call(to === 'peer' ? PEER : cluster.self.name, 'ping', { ...options, signal })
+
+const METHODS: Record<string, Call> = {
+  'Method.call': { ...REQUEST, run: call('echo', 'peer'), covers: ['Cluster.method'] },
+  'Method.call of itself': { ...REQUEST, run: call('echo', 'self') },
+  'Method.call that fails': { ...REQUEST, run: call('fail', 'peer'), fails: ['ROLLCALL_REMOTE'] },
+  'Method.call without a handler': { ...REQUEST, run: call('unknown', 'self'), fails: ['ROLLCALL_REMOTE'] },
+  'Method.call without a reply': {
+    ...REQUEST,
+    run: call('hang', 'peer', { timeoutMs: 410 }),
+    fails: ['ROLLCALL_TIMEOUT'],
+  },
+  'Method.call of itself without a reply': {
+    ...REQUEST,
+    run: call('hang', 'self', { timeoutMs: 410 }),
+    fails: ['ROLLCALL_TIMEOUT'],
+  },
+  'Method.handle and stop': { run: ({ cluster }) => cluster.method('other').handle(never)(), refused: whenObserving },
+}
+
 const TOPICS: Record<string, Call> = {
   'Topic.publish': { run: (s) => publish(s, 0), refused: unlessStarted, covers: ['Cluster.topic'] },
   'Topic.publish of 400 kB': { run: (s) => publish(s, 400_000), refused: unlessStarted, isLarge: true },
@@ -255,6 +278,7 @@ export const CALLS: Readonly<Record<string, Call>> = {
   ...LIFE_CYCLE,
   ...MEMBERSHIP,
   ...MESSAGES,
+  ...METHODS,
   ...TOPICS,
   ...PRESENCE,
   ...LEASES,

@@ -10,7 +10,7 @@ import { PLACES } from './places.ts'
 const IMPLEMENTED_BY_USERS = ['LeaseStore']
 
 /** Fields that never change, and those through which other calls are made. */
-const CONSTANT = ['Cluster.keys', 'Cluster.presence', 'Lease.name', 'Topic.name']
+const CONSTANT = ['Cluster.keys', 'Cluster.presence', 'Lease.name', 'Method.name', 'Topic.name']
 
 function parse(path: string) {
   const text = read(path)

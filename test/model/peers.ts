@@ -1,6 +1,7 @@
 /** The two other members. The peer answers the subject and records what it gets. The bystander may leave or fail. */
 import { Cluster } from '../../src/index.ts'
 import { ORDINARY_KEY, ordinaryMetadata, podNames } from '../ordinary.ts'
+import { never } from './failures.ts'
 import type { Host, World } from './worlds.ts'
 
 export const [SUBJECT, PEER, BYSTANDER] = podNames(3)
@@ -50,6 +51,9 @@ export class Peers {
     const cluster = new Cluster(options, { ...this.#world.surroundings(host), uncaught })
     cluster.on('warning', () => {})
     cluster.on('message', ({ data, reply }) => data === 'ping' && reply('pong'))
+    cluster.method('echo').handle((data) => data)
+    cluster.method('fail').handle(() => Promise.reject(Object.assign(new Error('sold out'), { code: 'SOLD_OUT' })))
+    cluster.method('hang').handle(never)
     cluster.presence.set('here', true)
     return cluster
   }

@@ -47,6 +47,11 @@ const setPeerEntry = ({ peers }: Subject) => peers.peer.presence.set('new', 1)
 const callPool = ({ pool }: Subject) => pool.run(() => 1)
 const fail = () => Promise.reject(new Error('a failed call'))
 
+const peerCalls =
+  (method: string) =>
+  ({ peers }: Subject) =>
+    peers.peer.method(method).call(SUBJECT, 'ping', { timeoutMs: 170 })
+
 const publishes =
   (topic: string, ...messages: unknown[]) =>
   ({ peers }: Subject) =>
@@ -105,6 +110,17 @@ const STATES: Record<string, Place> = {
 
 const HANDLERS: Record<string, Place> = {
   join: { ...AT_START, inside: 'join' },
+  'a method': { inside: 'method', reach: steps(peerCalls('echo')) },
+  'its own method': { inside: 'method', reach: steps(({ cluster }) => cluster.method('echo').call(SUBJECT, 'ping')) },
+  'a method that has waited for the start': {
+    from: 'idle',
+    inside: 'method',
+    reach: steps(start, ({ cluster }) =>
+      cluster
+        .waitFor(PEER)
+        .then(() => Promise.all(['unknown', 'echo'].map((name) => cluster.method(name).call(SUBJECT, 'ping')))),
+    ),
+  },
   update: { inside: 'update', reach: steps(updatePeer) },
   suspect: { inside: 'suspect', reach: suspectBystander, isVirtual: true },
   recover: { inside: 'recover', reach: suspectBystander, isVirtual: true },
@@ -143,6 +159,12 @@ const HANDLERS: Record<string, Place> = {
 }
 
 const CALLBACKS: Record<string, Place> = {
+  'read of a method': { inside: 'read of a method', reach: steps(peerCalls('echo')) },
+  readReply: {
+    inside: 'readReply',
+    reach: steps((s) => s.cluster.method('echo', { readReply: () => s.inCallback('readReply') }).call(PEER, 'ping')),
+  },
+  'abort of a method': { inside: 'abort of a method', reach: steps(peerCalls('hang')) },
   seeds: { ...AT_START, inside: 'seeds', options: (s) => ({ seeds: () => s.inCallback('seeds', s.peers.seeds) }) },
   keys: { ...AT_START, inside: 'keys', options: (s) => ({ keys: () => s.inCallback('keys', KEYS) }) },
   admit: { ...AT_START, inside: 'admit' },

@@ -2,7 +2,7 @@
 import { Cluster } from '../../src/index.ts'
 import type { ClusterPool, ClusterState, Lease, LeaveOptions, Member, Message } from '../../src/index.ts'
 import { ordinaryMetadata } from '../ordinary.ts'
-import { type Ending, Failures } from './failures.ts'
+import { type Ending, ENDINGS, Failures, never } from './failures.ts'
 import { KEYS, PEER, type Peers, SUBJECT } from './peers.ts'
 import { Resources } from './resources.ts'
 import type { World } from './worlds.ts'
@@ -86,6 +86,7 @@ export class Subject {
     this.pool = this.#createPool()
     if (this.observes) return
     this.#subscribe()
+    this.#serve()
     this.cluster.presence.set('first', 1)
     this.campaign()
   }
@@ -215,6 +216,20 @@ export class Subject {
     cluster.on('message', ({ reply }) => reply('pong'))
     cluster.on('close', () => (this.hasEmittedClose = true))
     cluster.presence.on('change', () => this.#inHandler('change'))
+  }
+
+  /** A method's error goes to its caller, so `failures` must never see it. */
+  #serve(): void {
+    const checkIsOpen = () => this.check(!this.hasEmittedClose, 'a method runs after the event "close"')
+    this.cluster.method('echo', { read: (raw) => this.inCallback('read of a method', raw) }).handle(() => {
+      checkIsOpen()
+      return ENDINGS[this.#visit('method')](() => new Error('the failure of a method'))
+    })
+    this.cluster.method('hang').handle((_, { signal }) => {
+      checkIsOpen()
+      signal.addEventListener('abort', () => this.inCallback('abort of a method'))
+      return never()
+    })
   }
 
   #subscribe(): void {
