@@ -39,9 +39,11 @@ const MERGED = [
     title: 'slow services under a steady load',
     name: 'slow',
     second: `${SLOW_SWARM} --seeds 3..4`,
+    // Its calls send no request that could be delayed, so this build reports the swarm as not proven.
+    status: 5,
     expected: { worlds: 4 },
   },
-] as const
+]
 
 const { parseScenario, scenarioText } = load('current', 'rollcall/sim')
 const { Cluster } = load('current')
@@ -141,13 +143,14 @@ describe.each(ARCHIVED)('What %s stored opens in this build:', LIMIT, (release) 
 
   it.concurrent.each(MERGED.filter(({ name }) => `${name}-merged.json` in files))(
     'two results of $title, which merge with all JSON fields, also with one of this build',
-    async ({ name, second, expected }) => {
+    async ({ name, second, expected, status = 0 }) => {
       const { version: _, ...totals } = json(`${name}-merged.json`)
       expect(totals).toMatchObject(expected)
-      const merge = async (file: string) => (await simulate(`merge ${path(`${name}-1.json`)} ${file}`)).json
+      const merge = async (file: string, exit = 0) =>
+        (await simulate(`merge ${path(`${name}-1.json`)} ${file}`, exit)).json
       expect(await merge(path(`${name}-2.json`))).toMatchObject(totals)
-      const own = await simulate(second)
-      expect(await merge(own.file)).toMatchObject({ worlds: expected.worlds, flags: totals.flags })
+      const own = await simulate(second, status)
+      expect(await merge(own.file, status)).toMatchObject({ worlds: expected.worlds, flags: totals.flags })
     },
   )
 
