@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
+import net from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { ADDITIONS, CHANGES, CONNECTIONS, DAMAGE, type Effect, NEW_THINGS, realPlace, UNSEEN } from './real-effects.ts'
@@ -115,6 +116,15 @@ describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
     await sim[Symbol.asyncDispose]()
     const error = await unchangedBy(() => (resume(), done.catch(String)))
     expect(error).toContain('changes a real file')
+  })
+
+  it('a client that queues its commands until it has connected is refused too', async () => {
+    const queue = []
+    const socket = net.connect(place.port, '127.0.0.1', () => queue.forEach((command) => socket.write(command)))
+    const service = () => void (socket.connecting ? queue.push('FLUSHALL') : socket.write('FLUSHALL'))
+    const run = async () => (await play({ seed: 1, members: 1, steps: [] }, { service })).outcome
+    expect(await unchangedBy(run)).toMatchObject({ ok: false, message: expect.stringContaining('a real connection') })
+    socket.destroy()
   })
 
   it('names the remedy', async () => {
