@@ -3,6 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createEmitter } from '../../src/adapters/socket.io.ts'
+import { Cluster } from '../../src/index.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName } from '../ordinary.ts'
 import { serve } from './stand-in.ts'
@@ -370,14 +371,15 @@ describe("A new server's first request", () => {
   })
 })
 
-it('A member with a server still warns of an end that the service does not handle', async () => {
+it('An error that closes a member is still uncaught if the member has a server', async () => {
   await running(2)
-  const { cluster } = serve(make(1, {}, 'other-host'))
-  cluster.on('warning', (warning) => warnings.push(warning))
+  const uncaught = vi.fn()
+  const surroundings = Object.assign(town.process('other-host'), { uncaught })
+  const options = { ...ordinaryOptions(podName(1)), name: podName(1), cluster: 'test', seeds }
+  const { cluster } = serve(new Cluster(options, surroundings).on('warning', () => {}))
   await town.settled(cluster.start({ joinTimeoutMs: 0 }))
-  const cause = await town.settled(cluster.closed)
-  expect(cause).toMatchObject({ code: 'ROLLCALL_NAME_TAKEN' })
-  expect(warnings.at(-1)).toMatchObject({ code: 'ROLLCALL_STATE', cause })
+  await town.run(5000)
+  expect(uncaught.mock.calls).toMatchObject([[{ code: 'ROLLCALL_NAME_TAKEN' }]])
 })
 
 it('A member does not keep a closed server in memory', async () => {

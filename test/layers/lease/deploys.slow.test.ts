@@ -42,7 +42,7 @@ describe.each(MODES)('A leave, %s,', (_title, options) => {
   it('hands over near its timeout, with a warning, if the job never ends', async () => {
     await using world = await running(() => new Promise(() => {}))
     void world.sim.cluster('a').leave()
-    expect(await handoverMs(world)).toSatisfy((ms) => ms > 800 && ms < 1000)
+    expect(await handoverMs(world)).toSatisfy((ms) => ms > 7800 && ms < 8000)
     expect(world.warnings).toEqual([expect.stringMatching(/^a: .*gain handler was still running/)])
   })
 
@@ -54,7 +54,7 @@ describe.each(MODES)('A leave, %s,', (_title, options) => {
       hasEnded = true
     })
     void world.sim.cluster('a').leave()
-    expect(await handoverMs(world)).toBeLessThan(method === 'release' ? 100 : 1000)
+    expect(await handoverMs(world)).toBeLessThan(method === 'release' ? 100 : 8000)
     await world.sim.runUntil(() => hasEnded, { withinMs: 1000 })
   })
 

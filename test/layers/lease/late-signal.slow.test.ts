@@ -1,5 +1,5 @@
 /** A term's signal agrees with `lease.token` even before a timer has run. */
-import { setTimeout as sleep } from 'node:timers/promises'
+import { once } from 'node:events'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { LeaseWorld } from './world.ts'
@@ -45,6 +45,6 @@ it('A job that blocks beyond its term sees that at once, and the calls that it p
   )
   expect(thrown).toMatchObject({ code: 'ROLLCALL_LEASE' })
   for (const each of [signal, derived])
-    await expect(sleep(60_000, 0, { signal: each })).rejects.toMatchObject({ cause: thrown })
+    await expect(once(new EventTarget(), 'never', { signal: each })).rejects.toMatchObject({ cause: thrown })
   expect(order).toEqual(['aborted: true', 'listener'])
 })

@@ -17,7 +17,7 @@ describe.each([
       if (fault === 'partition') world.sim.partition([holder])
       else world.sim[fault](holder, 10_000)
       await world.nextHolder(4400, holder)
-      expect(world.gains[0].signal.aborted).toBe(fault === 'partition')
+      expect(world.gains[0].signal.aborted).toBe(true)
     },
   )
 
