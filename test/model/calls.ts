@@ -38,7 +38,7 @@ const whenPoolClosed: Refusal = (s) => whenClosed(s) || s.called.has('pool.close
 const whenLeavingOrObserving: Refusal = (s) => s.observes || whenLeaving(s)
 const unlessBound: Refusal = (s) =>
   s.observes || (s.cluster.state === 'starting' ? undefined : s.cluster.state !== 'running')
-/** It waits for the socket, but not for a `keys` function. */
+/** It waits for the start, unless a `keys` function has yet to return. */
 const unlessStarted: Refusal = (s) => unlessBound(s) ?? (s.hasKeySource ? undefined : false)
 
 const NO_REPLY: ErrorCode[] = ['ROLLCALL_TIMEOUT', 'ROLLCALL_NO_MEMBER']
@@ -110,6 +110,14 @@ const MEMBERSHIP: Record<string, Call> = {
 const MESSAGES: Record<string, Call> = {
   'Cluster.send': { run: (s) => send(s, 0), refused: whenObserving },
   'Cluster.send of 200 kB': { run: (s) => send(s, 200_000), refused: whenObserving, isLarge: true },
+  'Cluster.send to itself': {
+    run({ cluster }) {
+      cluster.send(cluster.self.name, 'note')
+      throw new Error('it has returned')
+    },
+    refused: whenObserving,
+    fails: ['ROLLCALL_NO_MEMBER'],
+  },
   'Cluster.broadcast': { run: ({ cluster }) => cluster.broadcast('note'), refused: unlessBound },
   'Cluster.ask': { ...REQUEST, run: ({ cluster }, signal) => cluster.ask(PEER, 'ping', { signal }) },
   'Cluster.ask without a reply': {

@@ -66,6 +66,8 @@ export const GUARANTEE_TESTS = {
     ['layers/direct/may-have-run.slow.test.ts', 'says whether the handler may have run'],
     ['layers/direct/direct.slow.test.ts', 'arrive once and in order under loss'],
     ['layers/direct/direct.slow.test.ts', 'are refused at a full queue, which delays no other peer'],
+    ['layers/bursts.slow.test.ts', 'of 64 MiB from send() arrives in order'],
+    ['layers/leave-backlog.slow.test.ts', 'delivers 4 MB to a distant peer'],
   ],
   'A reply survives a graceful leave': [
     ['layers/direct/last-replies.slow.test.ts', 'arrive although the caller stalls'],
@@ -73,6 +75,8 @@ export const GUARANTEE_TESTS = {
     ['layers/direct/last-replies.slow.test.ts', 'is rejected as soon as'],
   ],
   'A subscriber gets every message or a gap': [
+    ['layers/bursts.slow.test.ts', 'of 64 MiB reaches a subscriber'],
+    ['layers/topics/starting.slow.test.ts', 'members without a gap'],
     ['contract/topics.ts', 'deliver everything between start() and leave()'],
     ['layers/topics/faults.slow.test.ts', 'recover from a partition that is noticed by'],
   ],
