@@ -39,8 +39,10 @@ const SHORT = '--seeds 1..4 --length 10s --members 3 --replays 0 --workers 1 --o
 const MEMBER = written('await new Cluster({ name, seeds, keys }).start()')
 
 describe.concurrent('--program', () => {
-  it('passes a program that exits at once, with a warning', async () => {
-    expect(await sim(`swarm --program ${written('console.log(name)')} ${SHORT}`)).toMatchObject({
+  it('fails a program that exits at once, and warns of it under --may-exit', async () => {
+    const command = `swarm --program ${written('console.log(name)')} ${SHORT}`
+    expect(await sim(command)).toMatchObject({ code: 4, output: expect.stringContaining('without being told to stop') })
+    expect(await sim(`${command} --may-exit`)).toMatchObject({
       code: 0,
       output: expect.stringContaining('Warning: The programs did nothing'),
     })
@@ -74,7 +76,7 @@ describe.concurrent('--program', () => {
       "if (process.env.TEXT) { await sleep(20_000); throw new Error(process.env.TEXT + ' ' + process.argv[2]) }",
     )
     const { code, output, errors } = await sim(
-      `swarm --program ${file} --env "@m1:TEXT=it's {name}" --arg --x ${SHORT}`,
+      `swarm --program ${file} --env "@m1:TEXT=it's {name}" --arg --x --may-exit ${SHORT}`,
     )
     expect(code).toBe(4)
     expect(errors).not.toContain('Warning')

@@ -57,8 +57,9 @@ describe('The program, with a service of a user', () => {
     expect(code).toBe(5)
     expect(output.match(/^(?:Made a|NOT PROVEN).*/gm)).toEqual([
       'Made a difference: cut.',
-      'NOT PROVEN: the sometimes condition "never" was never true in 3 runs.',
+      expect.stringContaining('NOT PROVEN: the sometimes condition "never" was never true in 3 runs.'),
     ])
+    expect(output).toContain('raise --seeds')
   })
 
   it.each([

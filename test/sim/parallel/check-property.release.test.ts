@@ -112,12 +112,12 @@ describe('The result equals that of one thread', () => {
     expect(await expectAsInOneThread(moduleWith(program))).toMatchObject({ coverage: { runs: 4 } })
   })
 
-  it('for calls that hang, after which runs wait less', async () => {
+  it('for calls that hang', async () => {
     const seen = await expectAsInOneThread(
-      moduleWith(`service() {}, calls: [0, 100_000, 1e9],
+      moduleWith(`service() {}, calls: [0, 100_000, 1e9], shrinkRuns: 0,
         call: (_, ms) => new Promise((resolve) => setTimeout(resolve, ms))`),
     )
-    expect(seen.warnings).toEqual([expect.stringContaining('never settled')])
+    expect(seen.error).toMatchObject({ code: 'PROPERTY_FAILED', message: expect.stringContaining('has not settled') })
   })
 
   it.each([
@@ -183,9 +183,8 @@ describe('The arguments', () => {
     await expect(checkProperty(module, options)).rejects.toMatchObject(refusal)
   })
 
-  it('cause a warning if a second one follows options', async () => {
-    await checkProperty({ members: 1, faults: [], runs: 1 }, { workers: 2 })
-    expect(warnings).toEqual([expect.stringContaining('ignores its second argument')])
+  it('are refused if a second one follows options', async () => {
+    await expect(checkProperty({ members: 1, faults: [], runs: 1 }, { workers: 2 })).rejects.toThrow('second argument')
   })
 })
 

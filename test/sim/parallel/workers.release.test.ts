@@ -67,14 +67,14 @@ it('keeps the warnings of a swarm through its saved result', () => {
     return command('merge result.json').replaceAll(/\s+/g, ' ')
   }
   project.write('idle.mjs', "console.error('URL is not set')")
-  expect(merged('--program idle.mjs')).toMatch(/Warning: The programs did nothing.*code 0 \(stderr: URL is not set\)/)
+  expect(merged('--program idle.mjs --may-exit')).toMatch(
+    /Warning: The programs did nothing.*code 0 \(stderr: URL is not set\)/,
+  )
   // The flags of a swarm are not the service's, so its workers get none.
   project.write(
     'store.mjs',
-    `export default { ${SMALL}, service: () => ({ read() {} }), calls: [{ op: 'read' }, { op: 'put' }], clients: 1,
-      call(store, payload) { store[process.argv[2] ?? payload.op](); payload.id = 1 }, finally: { all: () => [false] } }`,
+    `export default { ${SMALL}, service: () => ({ read() {} }), calls: ['read'], rollout: {},
+      call: (store, name) => store[process.argv[2] ?? name]() }`,
   )
-  expect(merged('--service store.mjs')).toMatch(
-    /\{"op":"put"\} succeeded.*payload was changed.*"all" returned an array/,
-  )
+  expect(merged('--service store.mjs')).toContain('Warning: The option rollout had no effect')
 })

@@ -46,6 +46,11 @@ it('shrinks a failure to a scenario that is played as it was saved', async () =>
 
 it.each([
   ['a partition that is healed at once', { steps: [split, { ...heal, atMs: split.atMs }] }, /At 5.13 s.*later time/],
+  [
+    'a drift among the final steps',
+    { steps: [{ atMs: 5130, do: 'drift', host: a, perMillion: 500 }, call] },
+    /later heal/,
+  ],
   ['a partition that is replaced at once', { steps: [split, { ...split, groups: [[b]] }, heal] }, /replaces it/],
   [
     'a pause of a crashed process',

@@ -117,7 +117,7 @@ const heal = { atMs: 5710, do: 'heal' }
 
 it.each([
   ['a cut', true, [cut, heal]],
-  ['a cut that lasts no time', false, [cut]],
+  ['a cut that lasts no time', false, [cut, { ...heal, atMs: cut.atMs }]],
   ['a cut upon an event', true, [{ ...cut, atMs: 0, upon: { event: 'join', delayMs: 13, withinMs: 3000 } }, heal]],
   ['a whole partition', false, [split, heal]],
   ['a partition that is healed in part', true, [split, { atMs: 3170, do: 'heal', groups: [[a], [c]] }, heal]],
@@ -138,6 +138,6 @@ it.each([
 })
 
 it.each([split, cut])('counts a $do as tried only if it lasted', async (step) => {
-  expect(exercisedBy(await run(step)).faults).not.toContain(step.do)
+  expect(exercisedBy(await run(step, { ...heal, atMs: step.atMs })).faults).not.toContain(step.do)
   expect(exercisedBy(await run(step, heal)).faults).toContain(step.do)
 })

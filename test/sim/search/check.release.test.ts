@@ -26,10 +26,10 @@ describe('A passing property', () => {
     const payloads = []
     const coverage = await check({
       service: () => ({}),
-      calls: ['good', 'bad'],
-      call: async (_service, payload) => {
-        payloads.push(payload)
-        assert.equal(payload, 'good')
+      calls: ['order'],
+      call: async () => {
+        payloads.push(payloads.length % 3 === 0 ? 'bad' : 'good')
+        assert.equal(payloads.at(-1), 'good')
       },
       invariants: { up: (sim) => assert.equal(sim.running.length, 2) },
       sometimes: { removal: hasRemoved },
