@@ -10,6 +10,9 @@ afterEach(() => emitWarning.mockRestore())
 
 const codes = () => emitWarning.mock.calls.map(([, { code }]) => code)
 
+/** Each such key gives a warning. */
+const textKey = (text) => Buffer.from(text.padEnd(32, '.'))
+
 /** Warns at its start that `hungAfterMs` has no effect. */
 function misconfigured(options = {}) {
   const name = podName(0)
@@ -34,11 +37,12 @@ it('passes a warning that nobody hears to the process, with its code', async () 
 it('does so once per code and cluster', async () => {
   for (const cluster of [misconfigured(), misconfigured()]) {
     await cluster.start()
-    cluster.send('nobody', 1, 'an extra argument')
     cluster.on('message', ({ reply }) => reply(Symbol('cannot be sent')))
     await cluster.ask(cluster.self.name, 1, { local: true }).catch(() => {})
+    for (const text of ['a placeholder', 'another one']) cluster.keys.add(textKey(text))
   }
-  expect(codes()).toEqual(['ROLLCALL_OPTIONS', 'ROLLCALL_MESSAGE', 'ROLLCALL_OPTIONS', 'ROLLCALL_MESSAGE'])
+  const once = ['ROLLCALL_OPTIONS', 'ROLLCALL_MESSAGE', 'ROLLCALL_KEY']
+  expect(codes()).toEqual([...once, ...once])
 })
 
 it('leaves it to a handler for as long as there is one', async () => {
@@ -47,8 +51,8 @@ it('leaves it to a handler for as long as there is one', async () => {
   cluster.once('warning', handler)
   await cluster.start()
   expect([handler.mock.calls.length, codes()]).toEqual([1, []])
-  cluster.send('nobody', 1, 'an extra argument')
-  expect(codes()).toEqual(['ROLLCALL_OPTIONS'])
+  cluster.keys.add(textKey('a placeholder'))
+  expect(codes()).toEqual(['ROLLCALL_KEY'])
 })
 
 it('leaves it to a subscriber of the diagnostics channel', async () => {

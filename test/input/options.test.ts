@@ -141,18 +141,14 @@ describe('A probable mistake', () => {
     expect((await started(options)).warnings).toEqual(expected.map((text) => expect.stringContaining(text)))
   })
 
-  it('in a call is reported once, however often it is made', async () => {
+  it('in a call is refused, and gives no warning', async () => {
     const { town, member, warnings } = await started({})
-    member.send('b', 'data', undefined)
+    expect(member.send('b', 'data', undefined)).toBe(false)
+    expect(() => member.send('b', 'event', 1)).toThrow('send(name, data) takes no further argument')
+    await expect(member.broadcast('event', 1)).rejects.toThrow('broadcast(data) takes no further argument')
+    await expect(member.topic('t').publish('event', 1)).rejects.toThrow('publish(data) takes no further argument')
+    await expect(town.settled(member.waitFor(2, { timeoutMs: '25s' }))).rejects.toThrow('25000 ms')
     expect(warnings).toEqual([])
-    for (let round = 0; round < 2; round++) {
-      member.send('b', 'event', 1)
-      await town.settled(Promise.all([member.broadcast('event', 1), member.topic('t').publish('event', 1)]))
-      for (let wait = 0; wait < 3; wait++)
-        await expect(town.settled(member.waitFor(2, { timeoutMs: '25s' }))).rejects.toThrow('25000 ms')
-    }
-    const calls = warnings.map((text) => text.split(' ignores')[0])
-    expect(calls).toEqual(['send(name, data)', 'broadcast(data)', 'publish(data)'])
   })
 })
 

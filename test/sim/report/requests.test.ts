@@ -30,7 +30,8 @@ describe('The events of a failure', () => {
     expect(message).toContain('m0: ask m9 with {"cart":7} fails: "m9" cannot receive the request')
     expect(message).toContain('m0: ask m2 with "late" fails: the client is gone')
     expect(message).toContain('m0: ask m2 with "[object Function]" fails: ')
-    expect(message).not.toContain('answered')
+    expect(message).toContain('m1: message of m0 (ask) with "answered"')
+    expect(message).not.toContain('ask m1 with "answered"')
     expect(reportHtml(sim.history)).toMatch(/Failed requests.*has not replied within 333 ms/s)
   })
 

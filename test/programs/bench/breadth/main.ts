@@ -31,9 +31,9 @@ const PACKAGES = {
 /** It only catches a hang. */
 const SECTION_LIMIT_MS = 300_000
 
-const { values } = parseArgs({ options: { seed: { type: 'string' }, only: { type: 'string' } } })
-const seed = values.seed === undefined ? randomInt(1, 2 ** 30) : positiveInteger('seed', values.seed)
-const sections = values.only?.split(',') ?? Object.keys(SECTIONS)
+const { seed: given, only } = parseArgs({ options: { seed: { type: 'string' }, only: { type: 'string' } } }).values
+const seed = given === undefined ? randomInt(1, 2 ** 30) : positiveInteger('seed', given)
+const sections = only?.split(',') ?? Object.keys(SECTIONS)
 for (const name of sections)
   assert(Object.hasOwn(SECTIONS, name), `--only takes ${Object.keys(SECTIONS).join(', ')}; got "${name}"`)
 
