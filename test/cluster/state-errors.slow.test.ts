@@ -125,3 +125,9 @@ describe.each([false, true])('With thread: %s,', (thread) => {
     expect([cluster.send('m0', 1), warnings]).toEqual([false, []])
   })
 })
+
+it('names a keys function that holds the start up', async () => {
+  await using cluster = new Cluster({ host: '127.0.0.1', port: 0, keys: () => new Promise(() => {}) })
+  cluster.start().catch(() => {})
+  await expect(cluster.topic('t').publish(1)).rejects.toThrow('start() is waiting for the keys function')
+})
