@@ -1,7 +1,7 @@
 /** The front end and four workers on simulated hosts, and what must hold for them under any faults. */
 // #region sim
 import assert from 'node:assert/strict'
-import type { Program, PropertyOptions, SearchFaults } from 'rollcall/sim'
+import type { Program, PropertyOptions } from 'rollcall/sim'
 
 const ROLES: Record<string, string> = { m0: 'front', m1: 'price', m2: 'price', m3: 'stock', m4: 'stock' }
 export const ANSWER = 'tea costs 5, 12 in stock'
@@ -18,7 +18,7 @@ export async function getTea(): Promise<string> {
   return body
 }
 
-const property: PropertyOptions<unknown, unknown, SearchFaults> = {
+const property: PropertyOptions<unknown> = {
   members: 5,
   faults: 'harsh',
   program,
