@@ -9,7 +9,8 @@ const HANDLERS = {
   update: (own, peer, handler) => own.on('update', handler) && peer.setMetadata(7),
   leave: (own, peer, handler) => own.once('leave', handler) && peer.leave(),
   message: (own, peer, handler) => own.on('message', handler) && peer.send(OWN, 1),
-  warning: (own, peer, handler) => own.on('warning', handler) && own.send(PEER, 1, 'extra'),
+  warning: (own, peer, handler) =>
+    own.on('warning', handler) && own.keys.add(Buffer.from('a placeholder'.padEnd(32, '.'))),
   close: (own, _peer, handler) => own.on('close', handler) && own.close(),
   subscriber: (own, _peer, handler) => own.topic('ticks').subscribe(handler),
   'limited subscriber': (own, _peer, handler) => own.topic('ticks').subscribe(handler, { concurrency: 1 }),

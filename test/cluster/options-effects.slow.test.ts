@@ -277,7 +277,7 @@ describe('An option', () => {
     expect(known.filter((name) => problemWith(name).includes('is not an option'))).toEqual([])
     expect(problemWith('any-other')).toContain('any-other is not an option')
     // None of them is optional any more where a cluster runs on them; the settings have become one.
-    const resolved = Object.keys(resolveOptions({})).filter((name) => name !== 'settings')
+    const resolved = Object.keys(resolveOptions({})).filter((name) => name !== 'settings' && name !== 'omitted')
     expect([...resolved, 'profile'].sort()).toEqual([...Object.keys(OPTIONS), 'thread', 'hungAfterMs', 'mtu', 'discover', 'seedsFile'].sort())
   })
 })

@@ -116,7 +116,7 @@ export function contract(driver: ContractDriver): void {
 
       it('rejects for an address that is not this machine’s, or cannot be looked up', async () => {
         for (const host of ['192.0.2.1', 'nowhere.invalid']) {
-          const a = world.make({ name: 'a', host })
+          const a = world.make({ name: 'a', host, sealing: 'accept' })
           await expect(world.settle(a.start())).rejects.toMatchObject({ code: 'ROLLCALL_ADDRESS' })
         }
       })

@@ -159,30 +159,32 @@ it('does not repeat a GET after its headers', async () => {
   expect(scene.received).toHaveLength(1)
 })
 
-it.each(['nothing happens', 'its backend is removed', 'the gateway gets SIGTERM'])(
-  'completes a long download while %s',
-  async (incident) => {
-    await using scene = await start()
-    const { sim, received } = scene
-    const download = await scene.load(1, 'GET', '/download')
-    const [{ name, response }] = received
-    if (incident === 'the gateway gets SIGTERM') sim.signal('gateway', 'SIGTERM')
-    if (incident === 'its backend is removed')
-      sim.cut(
-        [name],
-        sim.hosts.filter((host) => host !== name),
-        { both: true, protocol: 'udp' },
-      )
-    for (let part = 0; part < 17; part++) {
-      await sim.run(1310)
-      await sim.call(name, () => response.write('part '))
-    }
-    expect(sim.cluster('gateway').member(name) === undefined).toBe(incident === 'its backend is removed')
-    await sim.call(name, () => void response.end())
-    expect(await download.replies()).toEqual(['part '.repeat(18)])
-    expect(received).toHaveLength(1)
-  },
-)
+it.each([
+  ['completes', 17, 'nothing happens'],
+  ['completes', 17, 'its backend is removed'],
+  ['completes', 11, 'the gateway gets SIGTERM'],
+  ['cuts, 15 s later,', 12, 'the gateway gets SIGTERM'],
+])('%s a download of %i more parts while %s', async (outcome, parts, incident) => {
+  await using scene = await start()
+  const { sim, received } = scene
+  const download = await scene.load(1, 'GET', '/download')
+  const [{ name, response }] = received
+  if (incident === 'the gateway gets SIGTERM') sim.signal('gateway', 'SIGTERM')
+  if (incident === 'its backend is removed')
+    sim.cut(
+      [name],
+      sim.hosts.filter((host) => host !== name),
+      { both: true, protocol: 'udp' },
+    )
+  for (let part = 0; part < parts; part++) {
+    await sim.run(1310)
+    await sim.call(name, () => response.write('part '))
+  }
+  expect(sim.cluster('gateway').member(name) === undefined).toBe(incident === 'its backend is removed')
+  await sim.call(name, () => void response.end())
+  expect(await download.replies()).toEqual([outcome === 'completes' ? 'part '.repeat(parts + 1) : 'cut'])
+  expect(received).toHaveLength(1)
+})
 
 it.each([
   ['before the headers', ['/late']],

@@ -1,11 +1,12 @@
 /** What frameworks, loggers, drivers and test runners expect of the loader. */
 import { once } from 'node:events'
 import fs from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it, vi } from 'vitest'
 import { watchSharp } from '../../../../sim/node/addons/sharp.ts'
-import { watchDatabases } from '../../../../sim/node/addons/databases.ts'
+import { watchAddon } from '../../../../sim/service/guard/databases.ts'
 import { answersNode } from '../hosts.ts'
 import { deployed, outcomeOf, project } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
@@ -165,43 +166,48 @@ describe('A pino transport', () => {
   })
 })
 
+/** A file that is older than the test. The addons below are stubs, and open nothing. */
+const KEPT = process.execPath
+
 it.each<[string, boolean, (addon) => unknown]>([
-  ['better-sqlite3', true, ({ Database }) => new Database('dev.db', 'dev.db', false, false).open()],
-  ['better-sqlite3', false, ({ Database }) => new Database('dev.db', 'dev.db', false, true).open()],
-  ['sqlite3', true, ({ Database }) => new Database('dev.db', 6).open()],
-  ['sqlite3', false, ({ Database }) => new Database('dev.db', 1).open()],
+  ['better-sqlite3', true, ({ Database }) => new Database(KEPT, KEPT, false, false).open()],
+  ['better-sqlite3', false, ({ Database }) => new Database(KEPT, KEPT, false, true).open()],
+  ['sqlite3', true, ({ Database }) => new Database(KEPT, 6).open()],
+  ['sqlite3', false, ({ Database }) => new Database(KEPT, 1).open()],
   ['sqlite3', false, ({ Database }) => new Database(':memory:').open()],
-  ['libsql', true, (addon) => addon.databaseOpen('file:dev.db?cache=shared')],
-  ['libsql', false, (addon) => addon.databaseOpen('file:dev.db?mode=memory')],
-  ['classic-level', true, (addon) => addon.db_open({}, 'dev.db')],
-  ['lmdb', true, ({ Env }) => new Env().open({ path: 'dev.db' })],
-])('A native database like %s warns only of a writable file: %s', async (name, warns, use) => {
-  const open = () => 'opened'
+  ['libsql', true, (addon) => addon.databaseOpen(`${pathToFileURL(KEPT).href}?cache=shared`)],
+  ['libsql', false, (addon) => addon.databaseOpen(`${pathToFileURL(KEPT).href}?mode=memory`)],
+  ['classic-level', true, (addon) => addon.db_open({}, KEPT)],
+  ['lmdb', true, ({ Env }) => new Env().open({ path: KEPT })],
+])('A native database like %s is refused only a writable file: %s', async (name, isRefused, use) => {
+  const open = vi.fn(() => 'opened')
   class Database {
     open = open
   }
   const module = { exports: Object.freeze({ Database, Env: Database, databaseOpen: open, db_open: open }) }
-  watchDatabases(module, `/app/node_modules/${name}/addon.node`)
-  expect([use(module.exports), warnings]).toEqual(['opened', []])
+  watchAddon(module, `/app/node_modules/${name}/addon.node`)
+  expect(use(module.exports)).toBe('opened')
   await using sim = await deployed(project())
-  for (const host of ['m0', 'm1']) expect(await sim.call(host, () => use(module.exports))).toBe('opened')
-  const expected = `${join(process.cwd(), 'dev.db')} with the native addon ${name}.`
-  expect(warnings).toEqual(warns ? [expect.stringContaining(expected)] : [])
+  const outcome = await sim.call('m0', () => use(module.exports)).catch(({ message }) => message)
+  expect(outcome).toContain(isRefused ? `the real file ${KEPT} through the native addon ${name}` : 'opened')
+  expect([open.mock.calls.length, warnings]).toEqual([isRefused ? 1 : 2, []])
 })
 
 it.each([
-  [{ input: {}, fileOut: '' }, false],
-  [{ input: { file: process.execPath } }, false],
-  [{ input: { file: '/data/upload' } }, true],
-  [{ input: { file: 'entry.cjs' } }, true],
-  [{ composite: [{ input: { file: '/data/upload' } }] }, true],
-  [{ fileOut: 'thumbnail' }, true],
-])("sharp warns only if it bypasses the host's disk: %j", async (options, warns) => {
+  [{ input: {}, fileOut: '' }, 'works'],
+  [{ input: { file: KEPT } }, 'works'],
+  [{ input: { file: '/data/upload' } }, 'warns'],
+  [{ input: { file: 'entry.cjs' } }, 'warns'],
+  [{ composite: [{ input: { file: '/data/upload' } }] }, 'warns'],
+  [{ fileOut: join(tmpdir(), 'thumbnail') }, 'warns'],
+  [{ fileOut: KEPT }, 'is refused'],
+])("sharp, which bypasses the host's disk, with %j %s", async (options, expected) => {
   const addon = { pipeline: (given: object) => given }
   watchSharp(addon, '/app/node_modules/@img/sharp-linux-x64/lib/sharp-linux-x64.node')
   await using sim = await deployed(project())
-  expect(await sim.call('m0', () => addon.pipeline(options))).toBe(options)
-  expect(warnings).toEqual(warns ? [expect.stringContaining('toBuffer()')] : [])
+  const outcome = await sim.call('m0', () => addon.pipeline(options)).catch(({ code }) => code)
+  expect(outcome).toBe(expected === 'is refused' ? 'SIMULATION_OUTSIDE' : options)
+  expect(warnings).toEqual(expected === 'warns' ? [expect.stringContaining('toBuffer()')] : [])
 })
 
 it('require adds an extension to a path in a package, but not to a target of its exports', async () => {
