@@ -10,6 +10,8 @@ export interface PendingOptions {
   readonly unref: boolean
   /** Unlike a handler on the promise, it leaves the rejection unhandled. */
   readonly onRejected?: ((reason: unknown) => void) | undefined
+  /** What an abort rejects with. Default: the signal's reason. */
+  readonly abortError?: (reason: unknown) => unknown
 }
 
 export class Pending<Value> {
@@ -25,7 +27,7 @@ export class Pending<Value> {
   #reject!: (reason: unknown) => void
 
   /** `late` makes the error for when the time is up. */
-  constructor(surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected }: PendingOptions, late?: () => unknown) {
+  constructor(surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected, abortError }: PendingOptions, late?: () => unknown) {
     this.#surroundings = surroundings
     this.#onRejected = onRejected
     this.promise = new Promise((resolve, reject) => {
@@ -33,7 +35,7 @@ export class Pending<Value> {
       this.#reject = reject
     })
     if (timeoutMs !== undefined) this.#timer = stallTimer(surroundings, timeoutMs, () => this.reject(late?.()), { unref })
-    this.#offAbort = signal && onAbort(signal, () => this.reject(signal.reason))
+    this.#offAbort = signal && onAbort(signal, () => this.reject(abortError === undefined ? signal.reason : abortError(signal.reason)))
     if (signal?.aborted) this.reject(signal.reason)
   }
 

@@ -76,6 +76,39 @@ describe('A method', () => {
     expect((await errorOf(a.method('fail').call(B))).remote).toMatchObject({ reason: 'threw', ...remote })
   })
 
+  it('reports the message of a plain object that its handler throws', async () => {
+    const { a, b, errorOf } = await start()
+    b.method('take').handle(fail({ code: 409, message: 'taken' }))
+    expect((await errorOf(a.method('take').call(B, 1))).remote).toEqual({
+      reason: 'threw',
+      code: 409,
+      message: 'taken',
+    })
+  })
+
+  it("may have run if it is aborted with another call's error", async () => {
+    const { sim, a, b, errorOf } = await start()
+    const [charge, group] = [a.method('charge'), new AbortController()]
+    b.method('charge').handle(() => new Promise(() => {}))
+    const running = charge.call(B, 1, { signal: group.signal })
+    await sim.run(37)
+    const first = await errorOf(charge.call('gone', 1))
+    group.abort(first)
+    expect(await errorOf(running)).toMatchObject({ mayHaveRun: true, cause: first })
+    expect([first.mayHaveRun, nonZero(a.stats().messaging.calls.charge)]).toEqual([false, { noMember: 1, aborted: 1 }])
+  })
+
+  it('keeps its place among messages after a call that has no handler', async () => {
+    const { a, b, errorOf } = await start()
+    const got = []
+    b.method('take').handle((data) => void got.push(data))
+    b.on('message', ({ data }) => got.push(data))
+    const calls = [a.method('missing').call(B, 0), a.method('take').call(B, 'call')]
+    a.send(B, 'message')
+    await errorOf(Promise.allSettled(calls))
+    expect(got).toEqual(['call', 'message'])
+  })
+
   it('refuses a request whose read returns a promise', async () => {
     const { a, b, errorOf } = await start()
     b.method('take', { read: async (raw) => raw }).handle(() => 'ran')
@@ -114,6 +147,18 @@ describe('ask() rejects with ROLLCALL_REMOTE', () => {
     expect(await errorOf(a.ask(B, 'all'))).toMatchObject({ code: 'ROLLCALL_REMOTE', mayHaveRun: true, remote })
     expect(await sim.settle(a.ask(B, 'one'))).toBe('served')
     expect(reported.map(({ message }) => message)).toEqual(['first', 'second', 'first'])
+  })
+
+  it('but not for a handler that wraps the abort of its signal, which is no failure', async () => {
+    const errors = []
+    const { sim, a, b, errorOf } = await start({ onHandlerError: (error) => errors.push(error) })
+    b.on('message', async ({ signal }) => {
+      await new Promise((resolve) => signal.addEventListener('abort', resolve))
+      throw new Error('the load has failed', { cause: new Error('aborted', { cause: signal.reason }) })
+    })
+    expect((await errorOf(a.ask(B, 1))).code).toBe('ROLLCALL_TIMEOUT')
+    await sim.run(137)
+    expect([errors, b.stats().messaging.handled['(ask)'].cancelled]).toEqual([[], 1])
   })
 
   it('but not while a reader of events() may reply', async () => {
@@ -174,6 +219,12 @@ describe('Requests are counted', () => {
     expect(prometheusText(b.stats(), { labels: { outcome: 'own' } })).toContain(
       'rollcall_calls_handled_total{outcome="own",method="take",rollcall_outcome="cancelled"} 1\n',
     )
+  })
+
+  it('in a page that also has the stats of a member of 0.16', async () => {
+    const { a } = await start()
+    const { calls: _calls, handled: _handled, ...messaging } = a.stats().messaging
+    expect(prometheusText({ ...a.stats(), messaging })).toBe(prometheusText(a.stats()))
   })
 
   it('under a bounded number of names, to which no peer can add', async () => {
