@@ -3,7 +3,7 @@
 import { bounds } from 'rollcall'
 
 for (const options of [{ profile: 'lan' }, { profile: 'lan', suspicionFactor: 4 }, { profile: 'fast' }]) {
-  const { detectionMeanMs, toleratedStallMs = 0, probePacketsPerSecond } = bounds({ members: 20, ...options })
+  const { detectionMeanMs, toleratedStallMs, probePacketsPerSecond } = bounds({ members: 20, ...options })
   const [detects, survives] = [detectionMeanMs, toleratedStallMs].map((ms) => `${(ms / 1000).toFixed(1)} s`)
   console.log(options, `detects in ${detects}, survives ${survives}, ${Math.round(probePacketsPerSecond)} packets/s`)
 }

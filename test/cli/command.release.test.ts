@@ -54,7 +54,9 @@ async function pair(
   return {
     all: [first, second],
     seed: first.self.address,
-    [Symbol.asyncDispose]: async () => void (await Promise.all([first.close(), second.close()])),
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all([first.close(), second.close()])
+    },
   }
 }
 

@@ -216,10 +216,11 @@ describe('A cluster with a thread', () => {
   it('closes and settles its calls if the thread dies', async () => {
     const cluster = make()
     const [[worker]] = await Promise.all([once(process, 'worker'), cluster.start()])
+    const { closed } = cluster
     void (worker as Worker).terminate()
     expect(cluster.departed()).toEqual([])
     await Promise.all([cluster.forget('x'), cluster.setMetadata(1), cluster.leave()])
-    expect(await cluster.closed).toMatchObject({ code: 'ROLLCALL_THREAD', message: expect.stringContaining('died') })
+    expect(await closed).toMatchObject({ code: 'ROLLCALL_THREAD', message: expect.stringContaining('died') })
   })
 })
 

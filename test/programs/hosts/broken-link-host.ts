@@ -85,7 +85,7 @@ function sendRound(to: string): void {
 }
 
 function report(): Report {
-  const { relayedPeers = 0, forwarded = 0 } = cluster.stats().streams ?? {}
+  const { relayedPeers, forwarded } = cluster.stats().streams
   const presence = other === undefined ? undefined : cluster.presence.of(other).get('round')
   const progress = { sent, arrived: { ...arrived, presence }, slowestMs }
   slowestMs = 0

@@ -121,7 +121,10 @@ describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
   it('a client that queues its commands until it has connected is refused too', async () => {
     const queue = []
     const socket = net.connect(place.port, '127.0.0.1', () => queue.forEach((command) => socket.write(command)))
-    const service = () => void (socket.connecting ? queue.push('FLUSHALL') : socket.write('FLUSHALL'))
+    const service = () => {
+      if (socket.connecting) queue.push('FLUSHALL')
+      else socket.write('FLUSHALL')
+    }
     const run = async () => (await play({ seed: 1, members: 1, steps: [] }, { service })).outcome
     expect(await unchangedBy(run)).toMatchObject({ ok: false, message: expect.stringContaining('a real connection') })
     socket.destroy()
