@@ -9,7 +9,7 @@ type OutputFlag = 'save' | 'trace' | 'html'
 /** How the output of each flag begins. */
 const OUTPUTS: Readonly<Record<OutputFlag, RegExp>> = {
   save: /^\{\s*"seed":/,
-  trace: /^\s*\d+(?:\.\d+)? /,
+  trace: /^(?:\d+(?:\.\d+)? ms: \S|stream .+: \d+ numbers drawn\n)/,
   html: /^<!doctype html>\n<html lang="en"><meta charset="utf-8">/,
 }
 const START_BYTES = 100
