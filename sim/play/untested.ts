@@ -13,6 +13,8 @@ export interface Evidence extends Tested {
   readonly runs: number
   /** What to raise for more runs. Undefined if the test plays one given scenario. */
   readonly limit: string | undefined
+  /** The variables whose markers a given scenario still has in place of their values. */
+  readonly unresolved?: readonly string[]
 }
 
 interface Rule {
@@ -42,6 +44,7 @@ export type RuleName =
   | RunRule
   | 'no-program'
   | 'hidden-services'
+  | 'missing-secret'
   | 'missing-call'
   | 'no-success'
   | 'misused-call'
@@ -66,6 +69,11 @@ export const RULES: Readonly<Record<RuleName, Rule> & Record<RunRule, { readonly
         ? ['the conditions found no program in sim.services, since none got past its top-level await']
         : [],
     remedy: 'If it awaits cluster.closed, write cluster.closed.then(...) instead.',
+  },
+  'missing-secret': {
+    find: ({ unresolved = [] }) =>
+      unresolved.map((name) => `the scenario was saved without the value of ${name}, and ran with a marker instead`),
+    remedy: 'Set that variable as it was then, or replace its [hidden:...] marker in the scenario.',
   },
   'missing-call': {
     find: ({ lacksCall }) => (lacksCall === true ? ['the scenario has calls, but none was made'] : []),

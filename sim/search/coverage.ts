@@ -1,4 +1,5 @@
 /** Counts what the runs of a property exercised. */
+import { withoutSecrets } from '../kernel/secrets.ts'
 import { counted } from '../scenario/sentences.ts'
 import type { PropertyFault, SearchFault } from '../scenario/constraints.ts'
 import {
@@ -113,13 +114,14 @@ export class Coverage<S, M> implements PropertyCoverage {
         lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
     }
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
-    return [
+    const text = [
       ...lines,
       ...(this.#isOutOfTime ? ['The time limit ended the search.'] : []),
       ...extentLines(this.#exercised),
       ...untriedLines(this.#exercised, this.#countedFaults),
       ...warningLines(this.#exercised, this.#countedFaults),
     ].join('\n')
+    return withoutSecrets(text)
   }
 
   #exercise(more: Exercised): void {

@@ -1,5 +1,6 @@
 /** The error of a property test. */
-import { hideSecretsOf, withoutSecrets } from '../kernel/secrets.ts'
+import { hideSecretsOf } from '../kernel/errors.ts'
+import { withoutSecrets } from '../kernel/secrets.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { PlayFailure } from '../play/report.ts'
 import type { PropertyCoverage } from './coverage.ts'
