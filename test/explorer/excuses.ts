@@ -61,9 +61,7 @@ export const STALL_WITH_LOSS: Excuse = {
 
 export const FIRST_LIST: Excuse = {
   guarantee: 'A peer joins only after it has answered',
-  limit:
-    "If a seed leaves after sending that list, and the newcomer's introduction is delayed, the reason can be `failed`. " +
-    'A stall of either member during the join can have the same effect.',
+  limit: 'That can happen if the peer leaves during the join, and a packet is late or either member stalls.',
   applies({ world, observer: newcomer, peer: seed, reason, listedAt }) {
     const lastSent = (kind: string): number => seed.sentAt.get(`${kind} ${newcomer.host}`) ?? -Infinity
     const listSentAt = lastSent('page')

@@ -57,7 +57,8 @@ describe.each(sample(KEYINGS))('A broadcast %s', (_, keying) => {
 
   it.each([
     [200, 0],
-    [1000, 1],
+    [1000, 0],
+    [6000, 1],
   ])('is flushed by leave(), or counted and warned about: a burst of %i', async (count, warned) => {
     const sim = await recording(keying)
     const { stats, warnings } = sim.service('m0')
@@ -78,18 +79,23 @@ describe.each(sample(KEYINGS))('A broadcast %s', (_, keying) => {
     expect(warnings).toEqual([expect.stringContaining(`${stats().dropped} broadcasts were dropped`)])
   })
 
-  it('resolves on overflow, with the backlog and the drops in stats() and warnings', async () => {
+  it('rejects on overflow, with the backlog and the drops in stats() and warnings', async () => {
     const sim = await recording(keying)
     const { stats, warnings } = sim.service('m0')
     let resolved = 0
+    const codes = []
     for (let index = 0; index < 13_000; index++)
       void sim
         .cluster('m0')
         .broadcast(fullSize(index))
-        .then(() => resolved++)
+        .then(
+          () => resolved++,
+          ({ code }) => codes.push(code),
+        )
     await sim.run(1500)
     expect(stats().dropped).toBeGreaterThan(400)
-    expect(stats().queued).toBe(13_000 - resolved)
+    expect(stats().queued).toBe(13_000 - resolved - codes.length)
+    expect(codes).toEqual(Array(stats().dropped).fill('ROLLCALL_OVERFLOW'))
     expect(warnings).toEqual([expect.stringContaining('queue is full'), expect.stringContaining('wait over a second')])
   })
 

@@ -88,7 +88,10 @@ export class End {
     const adapter =
       cluster === undefined
         ? this.require('@socket.io/redis-adapter').createAdapter(this.redisClient(), this.redisClient())
-        : createAdapter(cluster, this.require('socket.io-adapter').ClusterAdapterWithHeartbeat)
+        : createAdapter(cluster, this.require('socket.io-adapter').ClusterAdapterWithHeartbeat, {
+            // The servers are killed at the end of a section. An earlier loss would leave its receiver waiting.
+            onGap: () => {},
+          })
     const http = createServer().listen(0, HOST)
     await once(http, 'listening')
     const io = new (this.require('socket.io').Server)(http, { adapter })
