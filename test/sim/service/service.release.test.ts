@@ -191,7 +191,7 @@ describe('waiting for a service', () => {
 
 describe('a run with a service', () => {
   const chatter = (draw: () => number) => ({ cluster }: Host): void => {
-    setInterval(() => void cluster.send('m0', draw()), 100)
+    setInterval(() => void cluster.send(cluster.self.name === 'm0' ? 'm1' : 'm0', draw()), 100)
   }
   const twice = (draw: () => number): Promise<string> =>
     playTwice(() => new Simulation({ seed: 1, members: 3, service: chatter(draw) }), (sim) => sim.run(5_000))
