@@ -42,9 +42,12 @@ it('Every shard fits its outages to a wan program, as checkProperty does', () =>
     let wasRemoved
     export default {
       faults: ['pause'], members: 2, runs: 4, program: (NAME) => ({ entry: 'server.mjs', env: { NAME } }),
-      onSimulation: (sim) => { wasRemoved = false; sim.on('leave', () => { wasRemoved = true }) },
+      onSimulation: (sim) => {
+        wasRemoved = false
+        sim.on('leave', () => { wasRemoved = true })
+        appendFileSync('played', JSON.stringify(sim.history.scenario) + '\\n')
+      },
       sometimes: { removed: () => wasRemoved },
-      finally: { noted: (sim) => appendFileSync('played', JSON.stringify(sim.history.scenario) + '\\n') },
     }`,
   )
   const played = () => new Set(readFileSync(join(folder, 'played'), 'utf8').trim().split('\n'))
