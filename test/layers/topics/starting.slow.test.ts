@@ -177,6 +177,31 @@ describe.each([false, true])('publish() during start(), with thread: %s,', (thre
     expect(heard).toEqual([1])
   })
 
+  it.each(['a loop', 'the function'])('delivers all that %s awaits while a seeds function runs', async (who) => {
+    const town = new Town()
+    const [cache] = await town.members(1, ordinaryOptions('cache'))
+    const heard = []
+    cache.topic('t').subscribe(([index]) => heard.push(index))
+    const count = who === 'a loop' ? 90 : 5
+    const publishAll = async () => {
+      for (let index = 0; index < count; index++) await shop.topic('t').publish([index, new Uint8Array(1_000_000)])
+    }
+    const clock = town.process('clock')
+    let published
+    const seeds = async () => {
+      if (who === 'a loop') await new Promise((resolve) => clock.timer(100, resolve, { unref: false }))
+      else await (published ??= publishAll())
+      return [cache.self.address]
+    }
+    const shop = town.make('shop', { ...ordinaryOptions('shop'), seeds, thread })
+    const started = shop.start()
+    if (who === 'a loop') published = publishAll()
+    expect(await town.settled(started)).toMatchObject({ joined: true })
+    await town.settled(published, 60_000)
+    await town.settled(shop.leave())
+    expect(heard).toEqual(Array.from({ length: count }, (_, index) => index))
+  })
+
   it('does not wait for the seeds', async () => {
     const town = new Town()
     const seeds = () =>
