@@ -139,6 +139,28 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
     expect([handled, cluster.stats().messaging.unhandled]).toEqual([range(5), 0])
   })
 
+  it.each([
+    ['', false],
+    [', beside a dead peer', true],
+  ])('handles all that it has acknowledged of a steady stream, and still ends soon%s', async (_, hasDeadPeer) => {
+    const { sim, cluster, members, leave } = await start(3)
+    const sender = sim.cluster(members[1])
+    let [sent, handled] = [0, 0]
+    cluster.on('message', () => {
+      handled++
+      sim.surroundingsOf(members[0]).compute(2)
+    })
+    const send = () => {
+      sent += range(20).filter(() => sender.send(members[0], 'x'.repeat(100))).length
+      if (cluster.state !== 'closed') sim.at(sim.now + 10, send)
+    }
+    send()
+    await sim.run(1500)
+    if (hasDeadPeer) sim.vanish(members[2])
+    expect(await leave()).toBeLessThan(2000)
+    expect([cluster.stats().messaging.unhandled, handled + sender.stats().messaging.lost >= sent]).toEqual([0, true])
+  })
+
   it('sends a backlog of broadcasts, and rejects those for which the time is too short', async () => {
     const { cluster, logs, leave } = await start(2)
     const calls = Promise.allSettled(range(5000).map((index) => cluster.broadcast([index])))
