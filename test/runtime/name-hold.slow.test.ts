@@ -71,15 +71,15 @@ describe.each([
     expect(successor.size).toBe(4)
   })
 
-  it('holds 16 MiB at most once start() has resolved, and reports the loss at both ends', async () => {
+  it('holds 80 MiB at most once start() has resolved, and reports the loss at both ends', async () => {
     const { sim, successor, started, received, warnings } = await restarted(more, { start: { joinTimeoutMs: 311 } })
     await sim.settle(started)
     warnings.length = 0
-    for (let count = 0; count < 17; count++) void successor.topic('orders').publish(new Uint8Array(1_000_000))
+    for (let count = 0; count < 84; count++) void successor.topic('orders').publish(new Uint8Array(1_000_000))
     void successor.topic('orders').publish('last')
     await sim.run(7013)
     expect(received).toEqual(['gap', 'last'])
-    expect(warnings).toEqual([expect.stringMatching(/^17 of this member's messages .* exceeded 16 MiB/)])
+    expect(warnings).toEqual([expect.stringMatching(/^84 of this member's messages .* exceeded 80 MiB/)])
   })
 
   it('warns of the messages that a leave cuts off', async () => {
