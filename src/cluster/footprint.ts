@@ -3,6 +3,9 @@ import { isPlainObject } from '../input/realm.ts'
 /** What a message that waits holds beyond its data: the event, the message and its `reply`. */
 const MESSAGE_BYTES = 512
 
+/** The same for one that waits encoded, roughly. With more, a burst of 64 MiB of tiny messages would not fit. */
+export const PACKED_MESSAGE_BYTES = 240
+
 /** What a decoded value takes beyond its encoded bytes, roughly. */
 const OBJECT_BYTES = 96
 const VALUE_BYTES = 16

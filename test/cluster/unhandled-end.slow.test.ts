@@ -24,6 +24,7 @@ describe.each([false, true])('An error that closes a member, with thread: %s,', 
     ['nothing', () => {}],
     ['a handler that is removed again', (cluster) => cluster.on('error', Object).off('error', Object)],
     ['a reader of events() that has stopped', (cluster) => void cluster.events().return()],
+    ['a reader of settled() that has stopped', (cluster) => void cluster.settled().return()],
     ['a Socket.IO emitter', createEmitter],
   ])('is uncaught beside %s', async (_, prepare) => {
     expect(await lose(thread, prepare)).toEqual({ uncaught: ['ROLLCALL_NAME_TAKEN'], warnings: [] })
@@ -37,9 +38,9 @@ describe.each([false, true])('An error that closes a member, with thread: %s,', 
     expect(await lose(thread, prepare)).toEqual({ uncaught: [], warnings: [] })
   })
 
-  it('is a warning for a reader of events(), which may look at closed later', async () => {
+  it.each(['events', 'settled'])('is a warning for a reader of %s(), which may look at closed later', async (call) => {
     const warning = expect.stringMatching(/^this member has closed with ROLLCALL_NAME_TAKEN/)
-    expect(await lose(thread, (cluster) => cluster.events().next())).toEqual({ uncaught: [], warnings: [warning] })
+    expect(await lose(thread, (cluster) => cluster[call]().next())).toEqual({ uncaught: [], warnings: [warning] })
   })
 
   it('only rejects start() if it comes before that has resolved', async () => {

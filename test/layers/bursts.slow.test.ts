@@ -115,6 +115,49 @@ describe.each(sample([false, true]))('A burst, with thread: %s,', (thread) => {
     expect(read).toEqual(range(30_000))
   })
 
+  it('of records waits for a reader of events() that asks the sender about each', async () => {
+    const { sim, cluster, peers } = await start(2)
+    const reader = sim.cluster(peers[0])
+    const rows = range(5000).map((id) => ({ id, qty: id % 7, ok: true }))
+    cluster.on('message', ({ reply }) => reply('stored'))
+    const read = []
+    const reading = async () => {
+      for await (const { type, message } of reader.events()) {
+        if (type !== 'message') continue
+        await reader.ask(cluster.self.name, 'store')
+        if (read.push([message.data[0], message.data[1].length]) === 200) return
+      }
+    }
+    const done = reading()
+    for (const index of range(200)) cluster.send(peers[0], [index, rows])
+    await sim.settle(done)
+    expect([read, reader.stats().messaging.unhandled]).toEqual([range(200).map((index) => [index, 5000]), 0])
+  })
+
+  it('of requests is answered by a reader of events() that is far behind', async () => {
+    const { sim, cluster, peers } = await start(2)
+    const reader = sim.cluster(peers[0])
+    const events = cluster.events()
+    const rows = range(5000).map((id) => ({ id }))
+    const replies = Promise.all(
+      range(20).map((index) => reader.ask(cluster.self.name, [index, rows], { timeoutMs: 9000 })),
+    )
+    await sim.run(2000)
+    await events.next()
+    for (const _ of range(20)) {
+      const { message } = (await events.next()).value
+      message.reply(message.data[0])
+    }
+    expect(await sim.settle(replies)).toEqual(range(20))
+  })
+
+  it('beyond the limit delivers what fits to a subscriber whose subscriptions are unknown, and then a gap', async () => {
+    const { sim, logs, warnings, publish } = await start(2)
+    await sim.settle(publish('all', 90))
+    await sim.run(5000)
+    expect([logs, warnings]).toEqual([[[...range(79), 'gap']], ['ROLLCALL_OVERFLOW']])
+  })
+
   it('of broadcasts rejects those that do not fit, without an unhandled rejection', async () => {
     const { sim, cluster, warnings } = await start(2)
     const calls = range(14_000).map((index) => cluster.broadcast([index, 'x'.repeat(850)]))

@@ -150,13 +150,13 @@ const QUEUES = {
   'the messages that wait for the first handler': {
     items: DECODED,
     countedMiB: 128,
-    fill: (rig) => sendUntilDropped(rig, rig.kind === 'records' ? 16 : 64),
+    fill: (rig) => sendUntilDropped(rig, { tiny: 25_000, large: 200, records: 16 }[rig.kind]),
   },
   'a reader of events()': {
     items: DECODED,
     countedMiB: 128,
     prepare: (rig) => (rig.reader = rig.b.events()),
-    fill: (rig) => sendUntilDropped(rig, { tiny: 15_000, large: 200, records: 10 }[rig.kind]),
+    fill: (rig) => sendUntilDropped(rig, { tiny: 25_000, large: 200, records: 100 }[rig.kind]),
   },
   'the queue of broadcasts': {
     countedMiB: 16,

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import type { Cluster } from '../../../src/cluster/cluster.ts'
-import { Early, EARLY_LIMIT, EARLY_MS } from '../../../src/client/early.ts'
+import { Early, EARLY_MS } from '../../../src/client/early.ts'
 import type { Message } from '../../../src/client/message.ts'
 import { Town } from '../../cluster/virtual-clusters.ts'
 
@@ -108,17 +108,16 @@ describe('A service that listens late', () => {
     expect(heard).toEqual(['m0 1', 'm0 1', 'm0 2'])
   })
 
-  it('hears the latest of many', async () => {
+  it.each([false, true])('hears all of many, with thread: %s', async (thread) => {
     const town = new Town()
-    const [a, b] = await town.members(2)
-    for (let number = 1; number <= EARLY_LIMIT + 10; number++) {
-      a.send('m1', number)
-      await town.run(2)
-    }
+    const [a, b] = await town.members(2, { thread })
+    const numbers = Array.from({ length: 1000 }, (_, index) => index)
+    for (const number of numbers) a.send('m1', number)
+    await town.run(200)
     const heard: unknown[] = []
     b?.on('message', ({ data }) => heard.push(data))
-    await town.run(10)
-    expect([heard.length, heard[0], heard.at(-1)]).toEqual([EARLY_LIMIT, 11, EARLY_LIMIT + 10])
+    await town.run(1000)
+    expect(heard).toEqual(numbers)
   })
 
   it('hears nothing after its end', async () => {
