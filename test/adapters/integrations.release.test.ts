@@ -91,8 +91,9 @@ describe.each(['prom-client', 'opentelemetry'])('the %s recipe', (library) => {
     expect(Object.values(stages)).toMatchObject(Array(5).fill({ calls: 1 }))
     expect(stages.used.actual).toContain('rollcall_topic_messages_published_total 1\n')
     expect(stages.used.actual).toContain('rollcall_pool_rejected_total{pool="stock"} 1\n')
+    // A method has its series from its first call on.
     for (const name of read('examples/alerts.yml').match(/rollcall_\w+/g))
-      expect(stages.joined.actual).toContain(`\n${name}`)
+      expect(stages[name === 'rollcall_calls_total' ? 'used' : 'joined'].actual).toContain(`\n${name}`)
   })
 })
 
