@@ -1,17 +1,9 @@
 /** The encryption of datagrams: the subkeys that a key yields, AES-256-GCM with such a subkey, and its nonces. */
-import {
-  createCipheriv,
-  createDecipheriv,
-  createHash,
-  createHmac,
-  createSecretKey,
-  hkdfSync,
-  type KeyObject,
-} from 'node:crypto'
+import { createCipheriv, createDecipheriv, createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto'
 import type { Random } from '../protocol/tools/random.ts'
 import { putUint32, putUint40 } from './bytes.ts'
 import { markSealed } from './header.ts'
-import { HEADER_BYTES, KEY_BYTES, SEAL_BYTES, SEAL_NONCE_BYTES, SEAL_TAG_BYTES, SEALED_HEADER_BYTES } from './limits.ts'
+import { HEADER_BYTES, SEAL_BYTES, SEAL_NONCE_BYTES, SEAL_TAG_BYTES, SEALED_HEADER_BYTES } from './limits.ts'
 
 /** What a sub-key is for. None is a prefix of another, as each ends with a zero byte. */
 const LABELS = {
@@ -39,7 +31,7 @@ export class RingKey {
   /** Does not show its bytes when printed. */
   readonly #secret: KeyObject
 
-  /** Takes {@link KEY_BYTES} random bytes, or the `secret` of another key. */
+  /** Takes 32 random bytes, or the `secret` of another key. */
   constructor(source: Uint8Array | KeyObject, isText: boolean = false) {
     this.isText = isText
     this.#secret = ArrayBuffer.isView(source) ? createSecretKey(source) : source
@@ -60,9 +52,10 @@ export class RingKey {
     return this.#secret.equals(other.#secret)
   }
 
+  /** One block of HKDF. Each call of `hkdfSync` leaves an async resource, which the leak detectors of users' tests report. */
   #derive(label: Uint8Array, instance: Uint8Array, cluster: string): Uint8Array {
-    const info = Buffer.concat([label, instance, Buffer.from(cluster)])
-    return new Uint8Array(hkdfSync('sha256', this.#secret, NOTHING, info, KEY_BYTES))
+    const extracted = createHmac('sha256', NOTHING).update(this.#secret.export()).digest()
+    return createHmac('sha256', extracted).update(label).update(instance).update(`${cluster}\u0001`).digest()
   }
 }
 
