@@ -51,6 +51,8 @@ describe('A passing property', () => {
       sometimes: { removal: 2 },
       finally: { healed: 2 },
       untried: expect.arrayContaining(['cut', 'crash', 'vanish']),
+      refused: [],
+      spared: {},
     })
     expect(String(coverage)).toContain(
       `sometimes "removal": 2 runs\n  ${calls.made} calls, ${calls.succeeded} succeeded`,

@@ -89,7 +89,7 @@ void checkProperty({ ...untyped, options })
 let current = sim.cluster('m0')
 current = {} as Cluster<Meta, Job>
 serve(current)
-expectTypeOf(untyped.members).toEqualTypeOf<number | undefined>()
+expectTypeOf(untyped.members).toEqualTypeOf<number | readonly string[] | undefined>()
 
 // The counts of the harsh faults need no cast.
 void checkProperty({ faults: 'harsh' }).then(({ faults }): Partial<Record<SearchFault, number>> => faults)

@@ -19,6 +19,9 @@ vi.mock('../../../sim/search/examine.ts', async (original) => {
   }
 })
 
+// A stub meets no fault, which a real search must.
+vi.mock('../../../sim/play/untested.ts', async (original) => ({ ...(await original()), gapsIn: () => [] }))
+
 vi.mock('../../../sim/cli/thread.ts', async () => {
   const { playerOf } = await import('../../../sim/cli/worlds.ts')
   class SwarmThread {
