@@ -190,8 +190,9 @@ class Round {
     const data = { input: this.input, list: ['text', 0.5, null, Uint8Array.of(1)] }
     for (const [name, cluster] of this.#members) {
       if (cluster.state !== 'running' || name === OBSERVER) continue
-      cluster.send(this.#dice.of(MEMBERS), data)
+      cluster.send(this.#dice.of(MEMBERS.filter((other) => other !== cluster.self.name)), data)
       void cluster.ask(this.#dice.of(MEMBERS), data).catch(() => {})
+      for (const method of ['echo', 'hang', 'missing']) void cluster.method(method).call(this.#dice.of(MEMBERS), data, { timeoutMs: 50 }).catch(() => {})
       void cluster.topic('fuzz').publish({ ...data, date: new Date(0) }).catch(() => {})
       cluster.topic('brief').subscribe(() => {})()
     }
@@ -219,6 +220,10 @@ class Round {
     })
     this.#members.set(name, cluster)
     cluster.on('join', () => this.#tally.joins++)
+    if (name !== OBSERVER) {
+      cluster.method('echo').handle((data) => data)
+      cluster.method('hang').handle(() => new Promise(() => {}))
+    }
     cluster.on('message', ({ data, reply }) => {
       if (this.#isForging) this.#tally.messages++
       reply(data)

@@ -2,6 +2,7 @@
  * Streams with valid addressing and numbering, which random datagrams rarely have. They carry mutated copies of the
  * members' own frames, and so reach the reassembler and the decoders of every channel.
  */
+import { CHANNELS } from '../../src/layers/streams/channel.ts'
 import { type ChannelMessage, Reassembler, Segmenter } from '../../src/layers/streams/chunks.ts'
 import type { Segment } from '../../src/layers/streams/codec.ts'
 import { type Dice, Ring } from './datagrams.ts'
@@ -46,7 +47,7 @@ export class ForgedStreams {
     const dice = this.#dice
     if (this.#corpus.size === 0 || dice.once(5)) {
       return {
-        channel: dice.below(3),
+        channel: dice.of(Object.values(CHANNELS)),
         data: Uint8Array.from({ length: dice.below(20) }, () => dice.below(dice.of([8, 256]))),
       }
     }
