@@ -48,7 +48,7 @@ describe.runIf(process.platform === 'linux')('The property in TypeScript', () =>
     ['metadata', "role: 'prices'", 'role: 1'],
     ['call', "item: 'coffee'", "name: 'coffee'"],
     ['method of the service', 'prices.priceOf(order)', 'prices.costOf(order)'],
-    ['type of messages', 'Order, Message>', 'Order, Order>'],
+    ['type of metadata', '<Prices, Metadata,', '<Prices, Order,'],
   ])('has one with a wrong %s', async (_, right, wrong) => {
     edit('prices.sim.ts', right, wrong)
     expect((await run(project.folder, 'sh', '-ec', compile)).out).toMatch(/^prices\.sim\.ts.* error TS2/m)
