@@ -35,9 +35,6 @@ const USES = {
     watcher.on('ready', () => watcher.close().then(() => console.log('done')))`,
     /fs\.watch/,
   ],
-  ...(fs.globSync && {
-    glob: [`require('fs').mkdirSync('out'); console.log('done', require('fs').globSync('out'))`, /fs\.glob/],
-  }),
   'libsql in memory': [sqlite('libsql', ':memory:')],
   libsql: [sqlite('libsql', 'a.db'), /a\.db with the native addon @libsql/],
   // It crashes Node 20, also without rollcall.
@@ -93,4 +90,10 @@ for (const [name, [code, warning]] of Object.entries(USES)) {
     console.error(`${name}: FAILED`, error)
     process.exitCode = 1
   }
+}
+
+// It would miss the host's own files.
+if (fs.globSync) {
+  fs.writeFileSync('glob.cjs', `require('fs').mkdirSync('out'); require('fs').globSync('out')`)
+  await assert.rejects(run('glob.cjs'), /fs\.globSync.*import rollcall\/sim\/node before node:test/)
 }
