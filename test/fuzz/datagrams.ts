@@ -201,7 +201,7 @@ export class Datagrams {
     this.#either(() => (isShown ? this.#metadata() : this.#byte(0xc0)))
     this.#either(() => (state === 1 ? this.#accuser() : this.#byte(0xc0)))
     const known = this.#at - start - 4
-    if (isShown && !dice.once(4)) {
+    if (isShown && !dice.once(20)) {
       this.#byte(0x92)
       this.#either(() => this.#number(dice.of([0, 1, 1000])))
       this.#either(() => this.#number(BASE_FEATURES))
