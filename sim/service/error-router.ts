@@ -6,6 +6,8 @@ import type { CodeOwner } from './owner.ts'
 export interface ErrorWatch {
   /** The service that made this promise, or whose code runs now. Each copy of the simulator knows only its own. */
   readonly ownerOf: (promise?: Promise<unknown>) => CodeOwner | undefined
+  /** Keeps later code from being attributed to whoever has thrown. */
+  readonly clearContext: () => void
   /** False if that copy has no run in progress. Its services' errors then go where they would without any watch. */
   readonly isRunning: boolean
   /** Gets the errors without a known owner. */
@@ -68,14 +70,16 @@ export class ErrorRouter {
   }
 
   #thrown(cause: unknown, origin: unknown): void {
+    const watches = [...this.#watches]
     // The kernel counts uncaught errors there.
-    for (const each of new Set([...this.#watches].map(({ testProcess }) => testProcess)))
+    for (const each of new Set(watches.map(({ testProcess }) => testProcess)))
       if (each !== mainProcess) each.emit('uncaughtExceptionMonitor', cause as Error)
     const owner = this.#ownerOf()
     if (owner !== undefined) owner.uncaught(cause, 'uncaughtException')
     // Other rejections have their own event, so this is that of the entry file. It cannot go on, and no run may report in its place.
     else if (origin === 'unhandledRejection') this.#passOn('uncaughtException', cause, origin)
     else this.#unowned('uncaughtException', cause, origin)
+    for (const { clearContext } of watches) clearContext()
   }
 
   #ownerOf(promise?: Promise<unknown>): CodeOwner | undefined {
