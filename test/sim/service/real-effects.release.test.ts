@@ -81,6 +81,13 @@ it('tries each function of node:fs that can change a file', () => {
   expect(names.filter((name) => !(name.replace(/Sync$/, '') in { ...CHANGES, ...ADDITIONS }))).toEqual([])
 })
 
+it('Jest may save a module in its cache when a host requires it', async () => {
+  const path = 'node_modules/@jest/transform/index.js'
+  const root = project({ [path]: `exports.save = (file) => require('node:fs').writeFileSync(file, '')` })
+  const { save } = createRequire(join(root, 'test.js'))(`./${path}`)
+  expect(await onHost(() => save(join(root, 'cached')))).toBe('passed')
+})
+
 describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
   if (hasImport) answersNode()
 
@@ -170,13 +177,6 @@ describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
     await sim.run(13)
     await vi.waitFor(() => expect(place.received).toContain('progress'))
     place.received.length = 0
-  })
-
-  it.runIf(!hasImport)('Jest may save a module in its cache when a host requires it', async () => {
-    const path = 'node_modules/@jest/transform/index.js'
-    const root = project({ [path]: `exports.save = (file) => require('node:fs').writeFileSync(file, '')` })
-    const { save } = createRequire(join(root, 'test.js'))(`./${path}`)
-    expect(await onHost(() => save(join(root, 'cached')))).toBe('passed')
   })
 
   describe.runIf(sqlite?.DatabaseSync.prototype.createTagStore)("A module's SQLite file", () => {
