@@ -61,6 +61,7 @@ describe('The deployment test fails a service that', () => {
       'waits for the balancer to close its idle connections',
       /Property failed.*m\d.*grace period/,
       [/.*'connection', 'close'.*/, ''],
+      [/.*closeAllConnections.*/, ''],
       ['createServer(', 'createServer({ keepAliveTimeout: 72_000 }, '],
     ],
   ])('%s', ([, failure, ...edits]) => {

@@ -127,7 +127,7 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
       for (const index of range(85)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
       expect(a.stats().streams.queuedBytes).toBeLessThanOrEqual(80 * MIB)
       await sim.run(10_000)
-      expect(log).toEqual([...range(state === 'known' ? 79 : 0), 'gap a'])
+      expect(log).toEqual([...range(79), 'gap a'])
       expect([warnings, a.stats().topics.overflows]).toEqual([['ROLLCALL_OVERFLOW'], 1])
     },
   )
