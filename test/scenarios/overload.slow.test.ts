@@ -46,8 +46,8 @@ function keepGossiping(sim, host) {
 async function stutter(sim, forMs, { pauseMs = 293, everyMs = 317 } = {}) {
   sim.busy('m0', HOUR_MS, { lateMs: 0.001, datagramMs: 0 })
   for (const until = sim.now + forMs; sim.now < until; await sim.run(everyMs)) {
-    // Sets a timer for the pause to delay.
-    sim.cluster('m0').send('m2', 1)
+    // Sets a timer that is due early in the pause, so that every wait is long.
+    void sim.cluster('m0').broadcast(1)
     sim.pause('m0', pauseMs)
   }
 }
@@ -162,8 +162,6 @@ describe('O2 A member that has spent its budget', () => {
     prepare(sim)
     keepGossiping(sim, 'm1')
     await stutter(sim, 10_000)
-    // The estimate varies with where the timers fall between the stalls.
-    while (overloadOf(sim, 'm0').cpuWaitMs <= 150 && sim.now < 120_000) await stutter(sim, 1000)
     expect(overloadOf(sim, 'm0').cpuWaitMs).toBeGreaterThan(150)
     expect(overloadOf(sim, 'm0').heldBackMs).toBeGreaterThan(3000)
     return sim
