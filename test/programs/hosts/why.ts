@@ -96,6 +96,8 @@ async function playWhy(stage: Stage): Promise<void> {
   }
   await stage.until('all members join', (lists) => MEMBERS.every((name) => lists.get(name)?.length === MEMBERS.length))
 
+  // The gossip about four faults at once can use up a host's ICMP errors, and its closed port then looks like silence.
+  stage.spaces.inside('killed', 'sysctl -qw net.ipv4.icmp_ratelimit=0')
   stage.process('killed').kill('SIGKILL')
   stage.process('stopped').kill('SIGSTOP')
   stage.process('busy').send(FAULT_MS)
