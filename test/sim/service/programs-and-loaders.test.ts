@@ -1,12 +1,11 @@
 /** What the guard and the rule `hidden-services` make of programs, loaders and early clients. */
-import { once } from 'node:events'
 import { createRequire } from 'node:module'
-import net from 'node:net'
 import { join } from 'node:path'
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { checkProperty, play } from '../../../sim/index.ts'
 import { answersNode } from '../node/hosts.ts'
 import { project } from '../node/projects.ts'
+import { connect } from './real-connection.ts'
 
 const SCENARIO = { seed: 1, members: 1, steps: [], calmMs: 1 }
 
@@ -15,17 +14,8 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** A client that is still connecting to a real server. */
-async function connect(): Promise<net.Socket> {
-  const server = net.createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const client = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1')
-  onTestFinished(() => void server.close(void client.destroy()))
-  return client
-}
-
 it('A test without a service cannot queue a command for a real server', async () => {
-  const client = await connect()
+  const { client } = await connect()
   // Its handshake takes some real time.
   let isReady = false
   setTimeout(() => (isReady = true), 40)
@@ -40,7 +30,7 @@ it('tsx may write as it loads a module, but that module may not', async () => {
       exports.load = (pipe) => require('store').clear(pipe)`,
     'node_modules/store/index.js': `exports.clear = (client) => void client.write('FLUSHALL')`,
   })
-  const [{ report, load }, client] = [createRequire(join(root, 'test.js'))('tsx'), await connect()]
+  const [{ report, load }, { client }] = [createRequire(join(root, 'test.js'))('tsx'), await connect()]
   const outcomeOf = async (use) => (await play(SCENARIO, { finally: { use: () => use(client) } })).outcome
   expect(await outcomeOf(report)).toMatchObject({ ok: true })
   expect(await outcomeOf(load)).toMatchObject({ ok: false, message: expect.stringContaining('a real connection') })

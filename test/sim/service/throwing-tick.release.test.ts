@@ -1,29 +1,15 @@
 /** From Node 24 on, a tick that throws leaves its async context behind, and a connection that is accepted later inherits it. */
-import { once } from 'node:events'
 import fs from 'node:fs'
-import net from 'node:net'
+import type net from 'node:net'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { project } from '../node/projects.ts'
+import { connect } from './real-connection.ts'
 
 /** Node postpones the ticks after the first, so some throw outside every callback that would restore the context. */
 function throwInTicks(): void {
   for (let count = 0; count < 8; count++) process.nextTick(() => JSON.parse('{'))
-}
-
-/** Both ends of a real connection. */
-async function connect(): Promise<net.Socket[]> {
-  const server = net.createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const client = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1')
-  const [accepted] = await once(server, 'connection')
-  onTestFinished(() => {
-    client.destroy()
-    accepted.destroy()
-    server.close()
-  })
-  return [client, accepted]
 }
 
 function tryToWrite(socket: net.Socket): string {
@@ -43,13 +29,14 @@ it.each([
   arrange(sim)
   await expect(sim.run(3000)).rejects.toMatchObject({ code: 'SIMULATION_UNCAUGHT' })
 
-  const [client, accepted] = await connect()
+  const { client, accepted } = await connect()
+  const socket = await accepted
   client.write('request')
-  expect(await new Promise((resolve) => accepted.once('data', () => resolve(tryToWrite(accepted))))).toBe('written')
+  expect(await new Promise((resolve) => socket.once('data', () => resolve(tryToWrite(socket))))).toBe('written')
 })
 
 it('A real watcher of a host is still refused after its listener has thrown', async () => {
-  const [[client], file] = [await connect(), join(project({ data: '' }), 'data')]
+  const [{ client }, file] = [await connect(), join(project({ data: '' }), 'data')]
   let [changes, outcome, watcher] = [0, '', undefined]
   const onChange = () => {
     if (++changes === 1) throw new Error('once')
