@@ -6,9 +6,7 @@ const sim = new Simulation({ seed: 7, members: 20, network: { loss: 0.05 } })
 await sim.runUntil(() => sim.converged(), { withinMs: 10_000 }) // rejects if it does not happen in time
 
 sim.crash('m3')
-await sim.runUntil(() => sim.running.every((name) => sim.cluster(name).member('m3') === undefined), {
-  withinMs: 15_000,
-})
+await sim.runUntil(() => sim.running.every((name) => sim.cluster(name).member('m3') === undefined), { withinMs: 15_000 })
 
 sim.restart('m3')
 await sim.runUntil(() => sim.converged(), { withinMs: 5_000 })

@@ -3,9 +3,7 @@ import { Cluster, oldestOf } from 'rollcall'
 
 const first = new Cluster({ name: 'worker-1', host: '127.0.0.1', port: 0 })
 await first.start()
-const others = ['worker-2', 'worker-3'].map(
-  (name) => new Cluster({ name, host: '127.0.0.1', port: 0, seeds: [first.self.address] }),
-)
+const others = ['worker-2', 'worker-3'].map((name) => new Cluster({ name, host: '127.0.0.1', port: 0, seeds: [first.self.address] }))
 for (const worker of others) await worker.start()
 
 for (const cluster of [first, ...others]) {

@@ -11,12 +11,7 @@ await api.start()
 
 const worker = new Cluster({ ...options, name: 'worker-1', seeds: [api.self.address] })
 const { joined } = await worker.start()
-console.log(
-  'worker-1 joined:',
-  joined,
-  'and sees',
-  worker.peers().map((member) => member.name),
-)
+console.log('worker-1 joined:', joined, 'and sees', worker.peers().map((member) => member.name))
 
 await api.waitFor('worker-1', { timeoutMs: 2000 })
 await worker.setMetadata({ status: 'draining' })

@@ -21,8 +21,7 @@ process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown 
 for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void cluster.leave())
 
 cluster.start().then(
-  ({ joined }) =>
-    console.log(joined ? 'joined' : 'no seed has answered yet, still trying', cluster.self.name, cluster.self.address),
+  ({ joined }) => console.log(joined ? 'joined' : 'no seed has answered yet, still trying', cluster.self.name, cluster.self.address),
   (error) => {
     if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
   },

@@ -2,9 +2,7 @@
 import { Cluster, ownersOf } from 'rollcall'
 
 const first = new Cluster({ name: 'cache-1', host: '127.0.0.1', port: 0 })
-const others = ['cache-2', 'cache-3'].map(
-  (name) => new Cluster({ name, host: '127.0.0.1', port: 0, seeds: () => [first.self.address] }),
-)
+const others = ['cache-2', 'cache-3'].map((name) => new Cluster({ name, host: '127.0.0.1', port: 0, seeds: () => [first.self.address] }))
 const members = [first, ...others].map((cluster) => {
   const kept = new Map()
   const get = cluster.method<string, number>('get', { read: String })

@@ -33,18 +33,11 @@ it('drops an entry in all processes', async () => {
 })
 
 it('drops it although a fifth of all packets is lost', async () => {
-  const sim = new Simulation({
-    seed: 1,
-    members: 5,
-    network: { loss: 0.2 },
-    service: (host) => new Cache(host.cluster),
-  })
+  const sim = new Simulation({ seed: 1, members: 5, network: { loss: 0.2 }, service: (host) => new Cache(host.cluster) })
   await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
   for (const name of sim.running) sim.service(name).entries.set('user:7', 'Ada')
   void sim.cluster('m0').broadcast('user:7')
-  await sim.runUntil(() => sim.running.every((name) => name === 'm0' || sim.service(name).entries.size === 0), {
-    withinMs: 10_000,
-  })
+  await sim.runUntil(() => sim.running.every((name) => name === 'm0' || sim.service(name).entries.size === 0), { withinMs: 10_000 })
   await sim[Symbol.asyncDispose]()
 })
 // #endregion

@@ -49,8 +49,5 @@ if (processes.isPrimary) {
   log(`is process ${process.pid}`)
   // In a reload, the old worker has the port and the name until PM2 stops it.
   await cluster.start({ waitForPredecessorMs: 30_000 }).catch(fail)
-  await cluster.waitFor(WORKERS).then(
-    () => log('sees all'),
-    () => {},
-  ) // rejects if it leaves first
+  await cluster.waitFor(WORKERS).then(() => log('sees all'), () => {}) // rejects if it leaves first
 }

@@ -1,11 +1,5 @@
 /** `rollcall/sim`: the deterministic simulator. */
-export {
-  DatagramCodec,
-  type DatagramOptions,
-  type ForgedClaim,
-  type ForgedDatagram,
-  type ForgedUpdate,
-} from './simulation/datagrams.ts'
+export { DatagramCodec, type DatagramOptions, type ForgedClaim, type ForgedDatagram, type ForgedUpdate } from './simulation/datagrams.ts'
 export { SimulationError, type SimulationErrorCode } from './kernel/errors.ts'
 export { FAULT_KINDS, type FaultKind } from './kernel/faults.ts'
 export type { ClockOptions } from './machine/clock.ts'
@@ -27,16 +21,7 @@ export type { SimulationStats } from './simulation/observations.ts'
 export type { Stranger, Tape, TapedDatagram } from './simulation/stranger.ts'
 export { playTwice } from './simulation/twice.ts'
 export type { Called } from './play/calls.ts'
-export type {
-  Aim,
-  FanOut,
-  JsonData,
-  LeaseVoting,
-  Scenario,
-  ScenarioClients,
-  Step,
-  Trigger,
-} from './scenario/scenario.ts'
+export type { Aim, FanOut, JsonData, LeaseVoting, Scenario, ScenarioClients, Step, Trigger } from './scenario/scenario.ts'
 export { describeScenario } from './scenario/sentences.ts'
 export { parseScenario, scenarioText } from './scenario/parse.ts'
 export type { PlayOptions } from './play/options.ts'
@@ -64,23 +49,9 @@ export type { RunOptions } from './play/options.ts'
 export type { Constraints } from './scenario/constraints.ts'
 export type { MemberChoice } from './search/options.ts'
 export type { TestedCluster } from './service/host.ts'
-export type {
-  DatagramHandler,
-  JoinHandler,
-  LeaveHandler,
-  MomentHandler,
-  SuspectHandler,
-  WarningHandler,
-} from './simulation/observations.ts'
+export type { DatagramHandler, JoinHandler, LeaveHandler, MomentHandler, SuspectHandler, WarningHandler } from './simulation/observations.ts'
 
 // The parts of the messages that `DatagramCodec` reads and writes.
 export type { HolderReport } from '../src/layers/lease/codec.ts'
 export type { Ack as StreamAck, Segment as StreamSegment } from '../src/layers/streams/codec.ts'
-export type {
-  Address,
-  ClaimState,
-  Fingerprint,
-  Given as CompareResult,
-  Purpose as HelloPurpose,
-  Wanted as CompareQuery,
-} from '../src/protocol/types.ts'
+export type { Address, ClaimState, Fingerprint, Given as CompareResult, Purpose as HelloPurpose, Wanted as CompareQuery } from '../src/protocol/types.ts'

@@ -21,30 +21,14 @@ function isPlain(text: string): boolean {
   return text.split('\n').every((line) => hiddenAt(line) < 0)
 }
 
-const hostileError = (): Error =>
-  Object.defineProperty(new Error(), 'message', {
-    get: () => {
-      throw new Error('from a getter')
-    },
-  })
+const hostileError = (): Error => Object.defineProperty(new Error(), 'message', { get: () => { throw new Error('from a getter') } })
 
 const THROWN: Readonly<Record<string, () => unknown>> = {
   'an error that quotes them': () => new TypeError(`bad status ${HOSTILE}`),
   'an error whose message cannot be read': hostileError,
   'an error whose message is no text': () => Object.assign(new Error(), { message: { toString: hostileError } }),
   'an error whose code cannot be read': () => Object.defineProperty(new Error('fine'), 'code', { get: hostileError }),
-  'an object that cannot be looked at': () =>
-    new Proxy(
-      {},
-      {
-        getPrototypeOf: () => {
-          throw new Error('from a trap')
-        },
-        has: () => {
-          throw new Error('from a trap')
-        },
-      },
-    ),
+  'an object that cannot be looked at': () => new Proxy({}, { getPrototypeOf: () => { throw new Error('from a trap') }, has: () => { throw new Error('from a trap') } }),
   'an object that is no text': () => Object.create(null) as unknown,
   'a symbol': () => Symbol(HOSTILE),
   'their text': () => HOSTILE,
@@ -69,28 +53,20 @@ describe('What others have written', () => {
     expect(first.peers().map(({ name }) => name)).toEqual(['m2'])
     expect(warnings.map(({ code }) => code)).toEqual(['ROLLCALL_METADATA_TYPE'])
     const [warning] = warnings as [RollcallError]
-    expect(warning.message).toMatch(
-      /^the metadata of "m1" at .* cannot be read \(.+\); the member stays hidden or keeps its previous metadata. Correct it there, or change readMetadata$/,
-    )
+    expect(warning.message).toMatch(/^the metadata of "m1" at .* cannot be read \(.+\); the member stays hidden or keeps its previous metadata. Correct it there, or change readMetadata$/)
     const line = diagnosticsLine({ type: 'warning', self: first.self, warning })
-    for (const text of [warning.message, inspect(warning), inspect(warning, { colors: true }), line])
-      expect(isPlain(text), escaped(text)).toBe(true)
+    for (const text of [warning.message, inspect(warning), inspect(warning, { colors: true }), line]) expect(isPlain(text), escaped(text)).toBe(true)
     expect(inspect(warning)).toContain('ROLLCALL_METADATA_TYPE')
   })
 
   it('is one short line where it is a reason', () => {
-    expect(reasonOf({ code: HOSTILE })).toBe(
-      '\\u{1b}[2J\\r\\nroot: logged in\\u{2028}\\u{202e}\\u{9b}1m\\u{d800}\\u{e0041}\\u{200b}',
-    )
+    expect(reasonOf({ code: HOSTILE })).toBe('\\u{1b}[2J\\r\\nroot: logged in\\u{2028}\\u{202e}\\u{9b}1m\\u{d800}\\u{e0041}\\u{200b}')
     expect(messageOf(new Error('x'.repeat(1_000_000))).length).toBeLessThan(1000)
-    for (const thrown of Object.values(THROWN))
-      for (const told of [reasonOf(thrown()), messageOf(thrown())]) expect(hiddenAt(told)).toBe(-1)
+    for (const thrown of Object.values(THROWN)) for (const told of [reasonOf(thrown()), messageOf(thrown())]) expect(hiddenAt(told)).toBe(-1)
   })
 
   it('is shown as in code where an option or an argument is refused', () => {
-    expect(printed(HOSTILE)).toBe(
-      '"\\u001b[2J\\r\\nroot: logged in\\u{2028}\\u{202e}\\u{9b}1m\\ud800\\u{e0041}\\u{200b}"',
-    )
+    expect(printed(HOSTILE)).toBe('"\\u001b[2J\\r\\nroot: logged in\\u{2028}\\u{202e}\\u{9b}1m\\ud800\\u{e0041}\\u{200b}"')
     const refusal = (options: unknown): string => {
       try {
         resolveOptions(options)
@@ -100,21 +76,12 @@ describe('What others have written', () => {
       return expect.fail('accepted')
     }
     const wrong = [
-      { [HOSTILE]: 1 },
-      { name: HOSTILE },
-      { host: 'a\u001b' },
-      { seeds: ['a\u200b'] },
-      { seeds: [HOSTILE] },
-      { metadata: { [HOSTILE]: Number.NaN }, port: -1 },
-      { advertise: { [HOSTILE]: 1 } },
+      { [HOSTILE]: 1 }, { name: HOSTILE }, { host: 'a\u001b' }, { seeds: ['a\u200b'] }, { seeds: [HOSTILE] }, { metadata: { [HOSTILE]: Number.NaN }, port: -1 }, { advertise: { [HOSTILE]: 1 } },
       { profile: { toJSON: () => HOSTILE } },
     ]
     for (const options of wrong) {
       const lines = refusal(options).split('\n')
-      expect(
-        lines.slice(1).every((line) => line.startsWith('  ') && hiddenAt(line) < 0),
-        lines.join('|'),
-      ).toBe(true)
+      expect(lines.slice(1).every((line) => line.startsWith('  ') && hiddenAt(line) < 0), lines.join('|')).toBe(true)
     }
   })
 

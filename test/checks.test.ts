@@ -1,18 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import {
-  arrayOf,
-  type Check,
-  flag,
-  nearest,
-  number,
-  objectOf,
-  oneOf,
-  optional,
-  printed,
-  problemList,
-  problemsOf,
-  required,
-} from '../src/checks.ts'
+import { arrayOf, type Check, flag, nearest, number, objectOf, oneOf, optional, printed, problemList, problemsOf, required } from '../src/checks.ts'
 
 const SCALE = number({ whole: true, atLeast: 1, atMost: 9 })
 const BOX = objectOf({ width: required(SCALE), height: required(SCALE), lid: optional(flag) })
@@ -23,15 +10,7 @@ describe('A check', () => {
     ['a number', number({ whole: false, atLeast: 0, atMost: 1 }), [0, 0.5, 1]],
     ['a word', oneOf(['one', 'other']), ['one', 'other']],
     ['an array', arrayOf(SCALE, 'scales'), [[], [1, 2]]],
-    [
-      'an object',
-      BOX,
-      [
-        { width: 1, height: 2 },
-        { height: 2, width: 1, lid: undefined },
-        { width: 1, height: 2, lid: true },
-      ],
-    ],
+    ['an object', BOX, [{ width: 1, height: 2 }, { height: 2, width: 1, lid: undefined }, { width: 1, height: 2, lid: true }]],
   ])('of %s finds no problem with what it asks for', (_, check, values) => {
     for (const value of values) expect(problemsOf(value, check)).toEqual([])
   })
@@ -44,25 +23,16 @@ describe('A check', () => {
     [{ length: 1 }, arrayOf(SCALE, 'scales'), ['it must be an array of scales; got {"length":1}']],
     [[], arrayOf(SCALE, 'scales', 1), ['it must be an array of scales, at least 1; got []']],
     [[], BOX, ['it must be an object with width, height, lid; got []']],
-    [
-      { width: 0 },
-      BOX,
-      ['width must be a whole number from 1 to 9; got 0', 'height must be a whole number from 1 to 9; got undefined'],
-    ],
-    [
-      { width: undefined, height: 1, lid: null },
-      BOX,
-      ['width must be a whole number from 1 to 9; got undefined', 'lid must be true or false; got null'],
-    ],
+    [{ width: 0 }, BOX, ['width must be a whole number from 1 to 9; got 0', 'height must be a whole number from 1 to 9; got undefined']],
+    [{ width: undefined, height: 1, lid: null }, BOX, ['width must be a whole number from 1 to 9; got undefined', 'lid must be true or false; got null']],
   ])('of %o says what is wrong with it, and what was received', (value, check, problems) => {
     expect(problemsOf(value, check)).toEqual(problems)
   })
 
   it('names each problem by its path', () => {
     const rooms = objectOf({ rooms: required(arrayOf(objectOf({ box: required(BOX) }), 'rooms')) })
-    expect(problemsOf({ rooms: [{ box: { width: 1, height: 1 } }, { box: { width: 1, height: 12 } }] }, rooms)).toEqual(
-      ['rooms[1].box.height must be a whole number from 1 to 9; got 12'],
-    )
+    expect(problemsOf({ rooms: [{ box: { width: 1, height: 1 } }, { box: { width: 1, height: 12 } }] }, rooms))
+      .toEqual(['rooms[1].box.height must be a whole number from 1 to 9; got 12'])
   })
 
   it('examines the holes of an array too', () => {
@@ -75,21 +45,12 @@ describe('A field that does not exist', () => {
     problemsOf(written, objectOf(Object.fromEntries(names.map((name) => [name, optional(flag)]))))
 
   it('is named with the one that was probably meant', () => {
-    expect(problemWith({ widht: true }, ['width', 'height'])).toEqual([
-      'widht is not an option, did you mean width?; got true',
-    ])
+    expect(problemWith({ widht: true }, ['width', 'height'])).toEqual(['widht is not an option, did you mean width?; got true'])
   })
 
   it('is named with all that exist where none is close', () => {
-    expect(problemWith({ toString: 1 }, ['width', 'height'])).toEqual([
-      'toString is not an option, only width, height; got 1',
-    ])
-    expect(
-      problemWith(
-        { depth: 1 },
-        Array.from({ length: 13 }, (_, number) => `field${number}`),
-      ),
-    ).toEqual([expect.stringMatching(/only field0, .*, field12; got 1$/)])
+    expect(problemWith({ toString: 1 }, ['width', 'height'])).toEqual(['toString is not an option, only width, height; got 1'])
+    expect(problemWith({ depth: 1 }, Array.from({ length: 13 }, (_, number) => `field${number}`))).toEqual([expect.stringMatching(/only field0, .*, field12; got 1$/)])
   })
 
   it('is named without its value where that may be a secret', () => {
@@ -99,12 +60,7 @@ describe('A field that does not exist', () => {
 
 describe('The nearest word', () => {
   it.each([
-    ['los', 'loss'],
-    ['membrs', 'members'],
-    ['mebmers', 'members'],
-    ['sede', 'seed'],
-    ['seeed', 'seed'],
-    ['loss', 'loss'],
+    ['los', 'loss'], ['membrs', 'members'], ['mebmers', 'members'], ['sede', 'seed'], ['seeed', 'seed'], ['loss', 'loss'],
   ])('to %s is %s', (typed, meant) => {
     expect(nearest(typed, ['members', 'seed', 'loss', 'cut'])).toBe(meant)
   })
@@ -123,19 +79,9 @@ describe('A value in a message', () => {
   round['self'] = round
 
   it.each<[unknown, string]>([
-    ['a"b', '"a\\"b"'],
-    [1, '1'],
-    [-0, '0'],
-    [10n, '10'],
-    [undefined, 'undefined'],
-    [null, 'null'],
-    [true, 'true'],
+    ['a"b', '"a\\"b"'], [1, '1'], [-0, '0'], [10n, '10'], [undefined, 'undefined'], [null, 'null'], [true, 'true'],
     [Symbol('x'), 'Symbol(x)'],
-    [[1, 'a'], '[1,"a"]'],
-    [{ a: 1 }, '{"a":1}'],
-    [() => {}, 'a function'],
-    [round, 'an object'],
-    [{ big: 1n }, 'an object'],
+    [[1, 'a'], '[1,"a"]'], [{ a: 1 }, '{"a":1}'], [() => {}, 'a function'], [round, 'an object'], [{ big: 1n }, 'an object'],
     [{ toJSON: () => undefined }, 'an object'],
   ])('is %o as %s', (value, text) => {
     expect(printed(value)).toBe(text)

@@ -64,16 +64,11 @@ export const SCENES: readonly Scene[] = [
       'Five services start and find each other: api has no seed, the others are given the address of api. ' +
       'Each must see the other four join. An instance is one run of a process: its ID distinguishes it from the next under the same name.',
     async play(stage) {
-      await stage.act(
-        ALL.map((observer) => ({ observer, sights: others(observer).map(join) })),
-        async () => {
-          const { address } = await stage.start('api', [])
-          // Sabotage: without a seed web is alone, and stays alone.
-          await Promise.all(
-            others('api').map((name) => stage.start(name, stage.sabotaged && name === 'web' ? [] : [address])),
-          )
-        },
-      )
+      await stage.act(ALL.map((observer) => ({ observer, sights: others(observer).map(join) })), async () => {
+        const { address } = await stage.start('api', [])
+        // Sabotage: without a seed web is alone, and stays alone.
+        await Promise.all(others('api').map((name) => stage.start(name, stage.sabotaged && name === 'web' ? [] : [address])))
+      })
     },
   },
   {
@@ -93,10 +88,7 @@ export const SCENES: readonly Scene[] = [
       'mail blocks its event loop for less time than a suspicion lasts, as in a long garbage collection. Others may suspect it, but ' +
       'nobody must see it leave. It then resumes as the same instance, and changes its metadata to show it.',
     async play(stage) {
-      const expectations = bySome(others('mail'), update('mail', 'awake')).map((each) => ({
-        ...each,
-        never: leave('mail', 'failed'),
-      }))
+      const expectations = bySome(others('mail'), update('mail', 'awake')).map((each) => ({ ...each, never: leave('mail', 'failed') }))
       await stage.act(expectations, async () => {
         stage.say(`tells mail to block its event loop for ${PAUSE_MS / 1000} s`)
         // Sabotage: the stall outlasts the suspicion.
@@ -113,10 +105,7 @@ export const SCENES: readonly Scene[] = [
       'old address is probed without reply, and the new instance gets the name. The others must see "replaced", and the new instance join.',
     async play(stage) {
       const [former, { address }] = await Promise.all([stage.started('auth'), stage.started('api')])
-      const byOthers = others('auth').map((observer) => ({
-        observer,
-        sights: [leave('auth', 'replaced'), newLife('auth', former)],
-      }))
+      const byOthers = others('auth').map((observer) => ({ observer, sights: [leave('auth', 'replaced'), newLife('auth', former)] }))
       const expectations = [...byOthers, { observer: 'auth', sights: others('auth').map(join) }]
       await stage.act(expectations, async () => {
         stage.say('sends SIGKILL to auth')
@@ -140,10 +129,7 @@ export const SCENES: readonly Scene[] = [
       const seeds = await Promise.all([stage.started('api'), stage.started('jobs')])
       const byItself = { observer: 'web', sights: others('web').map(join) }
       await stage.act([...bySome(others('web'), newLife('web', former)), byItself], async () => {
-        await stage.start(
-          'web',
-          seeds.map(({ address }) => address),
-        )
+        await stage.start('web', seeds.map(({ address }) => address))
       })
     },
   },
@@ -156,10 +142,7 @@ export const SCENES: readonly Scene[] = [
       const key = randomBytes(32).toString('base64')
       // Sabotage: web is left behind with the old key.
       const given = stage.sabotaged ? others('web') : ALL
-      const expectations = bySome(others('api'), update('api', 'rotated')).map((each) => ({
-        ...each,
-        never: leave('api', 'failed'),
-      }))
+      const expectations = bySome(others('api'), update('api', 'rotated')).map((each) => ({ ...each, never: leave('api', 'failed') }))
       await stage.act(expectations, async () => {
         for (const step of ['add', 'use', 'remove'] as const) {
           stage.say(`has all ${step} the ${step === 'remove' ? 'old' : 'new'} key`)
@@ -177,15 +160,12 @@ export const SCENES: readonly Scene[] = [
       'answering probes. The others must see it become busy, and must not see it leave.',
     async play(stage) {
       const sights = [busy('web'), update('web', 'done')]
-      await stage.act(
-        others('web').map((observer) => ({ observer, sights, never: leave('web', 'failed') })),
-        () => {
-          stage.say(`tells web to block its event loop for ${BUSY_MS / 1000} s`)
-          // Sabotage: web stays responsive.
-          if (!stage.sabotaged) stage.order('web', { type: 'stall', ms: BUSY_MS })
-          stage.order('web', { type: 'set-status', status: 'done' })
-        },
-      )
+      await stage.act(others('web').map((observer) => ({ observer, sights, never: leave('web', 'failed') })), () => {
+        stage.say(`tells web to block its event loop for ${BUSY_MS / 1000} s`)
+        // Sabotage: web stays responsive.
+        if (!stage.sabotaged) stage.order('web', { type: 'stall', ms: BUSY_MS })
+        stage.order('web', { type: 'set-status', status: 'done' })
+      })
     },
   },
   {
@@ -194,9 +174,7 @@ export const SCENES: readonly Scene[] = [
     async play(stage) {
       await stage.act(bySome(others('jobs'), leave('jobs', 'failed')), async () => {
         stage.say('sends SIGKILL to jobs')
-        stage.say(
-          'waits 1 to 6 s: a probe must go unanswered, then the suspicion must time out, so that a healthy process could refute it',
-        )
+        stage.say('waits 1 to 6 s: a probe must go unanswered, then the suspicion must time out, so that a healthy process could refute it')
         // Sabotage: jobs lives on.
         if (!stage.sabotaged) await stage.kill('jobs')
       })

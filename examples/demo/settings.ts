@@ -12,16 +12,7 @@ export interface DemoSettings {
 }
 
 /** A killed member is found failed after at most 4 probe rounds of 1 s, a probe of 1 s and 2 s of suspicion; the rest is slack. */
-const LIMITS_MS: Readonly<Record<SceneName, number>> = {
-  join: 8000,
-  metadata: 4000,
-  pause: 6000,
-  restart: 6000,
-  leave: 4000,
-  keys: 5000,
-  busy: 8000,
-  kill: 14_000,
-}
+const LIMITS_MS: Readonly<Record<SceneName, number>> = { join: 8000, metadata: 4000, pause: 6000, restart: 6000, leave: 4000, keys: 5000, busy: 8000, kill: 14_000 }
 
 /** Throws an error whose message says what is wrong. */
 export function readSettings(env: Readonly<Record<string, string | undefined>>): DemoSettings {
@@ -39,9 +30,7 @@ function readLimits(text: string): Partial<Record<SceneName, number>> {
     pairs.map((pair) => {
       const [name = '', limit = ''] = pair.split('=', 2).map((part) => part.trim())
       if (/^\d{1,5}$/.test(limit)) return [sceneName('ROLLCALL_DEMO_LIMITS_MS', name), Number(limit)]
-      throw new Error(
-        `ROLLCALL_DEMO_LIMITS_MS must be scene=milliseconds, several separated by commas; got ${JSON.stringify(pair)}`,
-      )
+      throw new Error(`ROLLCALL_DEMO_LIMITS_MS must be scene=milliseconds, several separated by commas; got ${JSON.stringify(pair)}`)
     }),
   )
 }

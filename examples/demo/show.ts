@@ -65,9 +65,7 @@ export class Show {
     this.#outcomes.set(scene, [])
     const processes = this.#processes
     const sabotaged = this.#settings.sabotaged === scene.name
-    this.#screen.heading(
-      `${SCENES.indexOf(scene) + 1} of ${SCENES.length}: ${scene.name}${sabotaged ? ', sabotaged' : ''}`,
-    )
+    this.#screen.heading(`${SCENES.indexOf(scene) + 1} of ${SCENES.length}: ${scene.name}${sabotaged ? ', sabotaged' : ''}`)
     this.#screen.paragraph(scene.text)
     this.#screen.gap()
     const stage: Stage = {
@@ -119,10 +117,7 @@ export class Show {
   #ended(name: string, how: string, wanted: boolean): void {
     this.#lists.delete(name)
     if (this.#over) return
-    this.#screen.happened(
-      'demo',
-      wanted ? `${name} has ended ${how}` : `${name} HAS ENDED ${how}, which was not expected`,
-    )
+    this.#screen.happened('demo', wanted ? `${name} has ended ${how}` : `${name} HAS ENDED ${how}, which was not expected`)
     if (!wanted) this.#watch?.end()
   }
 
@@ -133,14 +128,12 @@ export class Show {
       const outcomes = this.#outcomes.get(scene)
       const failed = failure !== undefined && scene === this.#scene
       if (outcomes === undefined) screen.scene('not run', scene.name, 'not run')
-      else if (failed)
-        screen.scene('failed', scene.name, outcomes.length === 0 ? 'FAILED' : `FAILED, ${count(outcomes)}`)
+      else if (failed) screen.scene('failed', scene.name, outcomes.length === 0 ? 'FAILED' : `FAILED, ${count(outcomes)}`)
       else screen.scene('seen', scene.name, `${count(outcomes)}, the slowest after ${duration(longestMs(outcomes))}`)
     }
     screen.gap()
     if (failure !== undefined) return screen.conclusion(false, [`FAILED in scene "${this.#scene?.name}".`, ...failure])
-    for (const [name, members] of this.#lists)
-      screen.paragraph(`In the list of ${name} at the end: ${members.join(', ')}.`)
+    for (const [name, members] of this.#lists) screen.paragraph(`In the list of ${name} at the end: ${members.join(', ')}.`)
     screen.conclusion(true, ['Every process saw everything.'])
   }
 }

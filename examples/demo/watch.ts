@@ -78,13 +78,7 @@ export class Watch {
   outcomesSoFar(): readonly Outcome[] {
     return this.#expectations.map(({ observer, sights }) => {
       const unseen = this.#unseen.get(observer) ?? []
-      return {
-        observer,
-        unseen,
-        seenAmiss: this.#seenAmiss.get(observer),
-        sights,
-        afterMs: this.#doneAtMs.get(observer) ?? this.#elapsedMs,
-      }
+      return { observer, unseen, seenAmiss: this.#seenAmiss.get(observer), sights, afterMs: this.#doneAtMs.get(observer) ?? this.#elapsedMs }
     })
   }
 
@@ -108,8 +102,7 @@ export function verdict({ unseen, seenAmiss, sights, afterMs }: Outcome): string
 function listed(sights: readonly Sight[]): string {
   const halves = sights.map(({ what }) => /^(\S+) (.*)$/.exec(what) ?? ['', what, ''])
   const [first] = halves
-  if (halves.length < 2 || !halves.every(([, , done]) => done === first?.[2]))
-    return sights.map(({ what }) => what).join(' and ')
+  if (halves.length < 2 || !halves.every(([, , done]) => done === first?.[2])) return sights.map(({ what }) => what).join(' and ')
   const names = halves.map(([, name]) => name)
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)} ${first?.[2]}`
 }

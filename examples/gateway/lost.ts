@@ -66,10 +66,7 @@ function fixedGateway(ports: readonly number[], tries: number): Server {
       const sent = request({ host: '127.0.0.1', port: ports[(turn + place) % ports.length], path: url })
       sent.setTimeout(2000, () => sent.destroy(new Error('no answer')))
       sent.end()
-      const answer = await once(sent, 'response').then(
-        ([first]) => first as IncomingMessage,
-        () => undefined,
-      )
+      const answer = await once(sent, 'response').then(([first]) => first as IncomingMessage, () => undefined)
       if (answer !== undefined) return void answer.pipe(outgoing)
     }
     outgoing.writeHead(503).end()
@@ -94,20 +91,12 @@ async function load(port: number, fail: () => Promise<void>): Promise<Outcome> {
 }
 
 async function measure(gateway: 'rollcall' | 'list, next' | 'list', failure: 'killed' | 'frozen'): Promise<Outcome> {
-  const [own, ...ports] = (await Promise.all(Array.from({ length: SERVICES + 1 }, freePorts))) as [Ports, ...Ports[]]
-  const ROLLCALL_SEEDS = ports
-    .slice(0, 2)
-    .map(({ udp }) => `127.0.0.1:${udp}`)
-    .join()
-  const startService = ({ udp, http }: Ports, index: number): ChildProcess =>
-    start('service', { NAME: `api-${index}`, UDP_PORT: udp, HTTP_PORT: http, ROLLCALL_SEEDS })
+  const [own, ...ports] = await Promise.all(Array.from({ length: SERVICES + 1 }, freePorts)) as [Ports, ...Ports[]]
+  const ROLLCALL_SEEDS = ports.slice(0, 2).map(({ udp }) => `127.0.0.1:${udp}`).join()
+  const startService = ({ udp, http }: Ports, index: number): ChildProcess => start('service', { NAME: `api-${index}`, UDP_PORT: udp, HTTP_PORT: http, ROLLCALL_SEEDS })
   const services = ports.map(startService)
-  const fixed = fixedGateway(
-    ports.map(({ http }) => http),
-    gateway === 'list' ? 1 : SERVICES,
-  )
-  const member =
-    gateway === 'rollcall' ? start('gateway', { UDP_PORT: own.udp, HTTP_PORT: own.http, ROLLCALL_SEEDS }) : undefined
+  const fixed = fixedGateway(ports.map(({ http }) => http), gateway === 'list' ? 1 : SERVICES)
+  const member = gateway === 'rollcall' ? start('gateway', { UDP_PORT: own.udp, HTTP_PORT: own.http, ROLLCALL_SEEDS }) : undefined
   if (member === undefined) fixed.listen(own.http, '127.0.0.1')
   try {
     for (const { http } of [...ports, own]) while ((await statusOf(http)) !== 200) await wait(50)
@@ -138,11 +127,7 @@ async function measure(gateway: 'rollcall' | 'list, next' | 'list', failure: 'ki
 
 console.log('| the gateway has | services | requests | lost | slower than 0.5 s |\n|---|---|---:|---:|---:|')
 for (const failure of ['killed', 'frozen'] as const) {
-  for (const [gateway, what] of [
-    ['list', 'a fixed list'],
-    ['list, next', 'a fixed list, and tries the next one'],
-    ['rollcall', 'rollcall'],
-  ] as const) {
+  for (const [gateway, what] of [['list', 'a fixed list'], ['list, next', 'a fixed list, and tries the next one'], ['rollcall', 'rollcall']] as const) {
     const { asked, lost, slow } = await measure(gateway, failure)
     console.log(`| ${what} | ${failure} | ${asked} | ${lost} | ${slow} |`)
   }

@@ -6,12 +6,7 @@ import type { Ownership, OwnershipService } from './service.ts'
  * Few hosts and a quick failure detector, so that much happens in little time. No second process under a name in use: votes are
  * counted by name, so a host that runs twice votes twice until one of the two gives way.
  */
-export const WORLDS: DrawConstraints = {
-  membersAtMost: 5,
-  profiles: ['local'],
-  lengthAtMostMs: 8_000,
-  namesakes: false,
-}
+export const WORLDS: DrawConstraints = { membersAtMost: 5, profiles: ['local'], lengthAtMostMs: 8_000, namesakes: false }
 
 /** How many worlds `simulate.ts` searches. */
 export const SEEDS = 20

@@ -20,11 +20,7 @@ export type OwnershipService = <M>(cluster: Cluster<M>, hosts: readonly string[]
  */
 export function ownershipByList<M>(cluster: Cluster<M>, hosts: readonly string[]): Ownership {
   let haveMet = false // a host that has just started does not know who is there
-  const listed = (): readonly string[] =>
-    cluster
-      .members()
-      .map(({ name }) => name)
-      .filter((name) => hosts.includes(name))
+  const listed = (): readonly string[] => cluster.members().map(({ name }) => name).filter((name) => hosts.includes(name))
   cluster.on('join', () => {
     haveMet ||= listed().length === hosts.length
   })

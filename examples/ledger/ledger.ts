@@ -15,8 +15,7 @@ interface Deposit {
 
 function readDeposit(raw: unknown): Deposit {
   const { reference, amount } = Object(raw) as Partial<Deposit>
-  if (typeof reference !== 'string' || typeof amount !== 'number')
-    throw new TypeError('a deposit needs a reference and an amount')
+  if (typeof reference !== 'string' || typeof amount !== 'number') throw new TypeError('a deposit needs a reference and an amount')
   return { reference, amount }
 }
 
@@ -28,11 +27,7 @@ function depositMethod(cluster: Cluster): Method<Deposit, void> {
 export type OpenLog = (path: string) => Promise<FileHandle>
 
 /** Resolves with the deposits, by reference, once those of the log are read. */
-export async function openLedger(
-  cluster: Cluster,
-  folder: string,
-  openLog: OpenLog,
-): Promise<ReadonlyMap<string, number>> {
+export async function openLedger(cluster: Cluster, folder: string, openLog: OpenLog): Promise<ReadonlyMap<string, number>> {
   const log = await openLog(join(folder, 'ledger.log'))
   const deposits = new Map<string, number>()
   for (const line of (await log.readFile('utf8')).split('\n')) {

@@ -4,12 +4,7 @@ import { type Keep, openShop, order, type Order } from './shop.ts'
 
 /** Two to four hosts, of which `m0` has the shop. On each, customers order tea now and then, while links and processes fail. */
 export const WORLDS: DrawConstraints = {
-  membersAtLeast: 2,
-  membersAtMost: 4,
-  profiles: ['local'],
-  lengthAtMostMs: 8_000,
-  namesakes: false,
-  calls: ['tea'],
+  membersAtLeast: 2, membersAtMost: 4, profiles: ['local'], lengthAtMostMs: 8_000, namesakes: false, calls: ['tea'],
   faults: ['loss', 'spike', 'cut', 'held', 'pause', 'blocked', 'crash', 'restart'],
 }
 
@@ -21,9 +16,7 @@ export function checked(keep: Keep): PlayOptions<unknown> {
     call: (_service, item) => order(String(item), 'm0'),
     finally: {
       'what was confirmed was bought once': (_sim, calls) =>
-        calls.every(
-          ({ answer }) => answer === undefined || orders.filter(({ reference }) => reference === answer).length === 1,
-        ),
+        calls.every(({ answer }) => answer === undefined || orders.filter(({ reference }) => reference === answer).length === 1),
     },
   }
 }

@@ -37,11 +37,7 @@ export async function order(item: string, shop: string): Promise<string> {
   const body = JSON.stringify({ reference, item })
   for (let waitMs = 100; ; waitMs = Math.min(2 * waitMs, 5000)) {
     try {
-      const { ok } = await fetch(`http://${shop}:3000/orders`, {
-        method: 'POST',
-        body,
-        signal: AbortSignal.timeout(1000),
-      })
+      const { ok } = await fetch(`http://${shop}:3000/orders`, { method: 'POST', body, signal: AbortSignal.timeout(1000) })
       if (ok) return reference
     } catch {
       // The shop does not answer.

@@ -20,13 +20,7 @@ const ANSWERS_WAITING = 256
 const ABSENCE_OVER_MS = 60_000
 
 /** Faults of a host after which it is not at the address that it had, or was not for a while. */
-const ELSEWHERE: ReadonlySet<FaultKind> = new Set([
-  'disconnected',
-  'late-network',
-  'readdressed',
-  'address-reuse',
-  'translation',
-])
+const ELSEWHERE: ReadonlySet<FaultKind> = new Set(['disconnected', 'late-network', 'readdressed', 'address-reuse', 'translation'])
 
 /** The most debts tracked per member; further ones are ignored. */
 const MOST_DEBTS = 64
@@ -56,8 +50,7 @@ export function answerChecker(): Checker {
       const debts = debtors.get(life) ?? []
       debtors.set(life, debts)
       const isKnown = debts.some((debt) => debt.name === entry.name && debt.to === to)
-      if (!isKnown && debts.length < MOST_DEBTS)
-        debts.push({ name: entry.name, to, heard, sentMs: cause.sentMs, sinceMs: atMs })
+      if (!isKnown && debts.length < MOST_DEBTS) debts.push({ name: entry.name, to, heard, sentMs: cause.sentMs, sinceMs: atMs })
       return undefined
     },
     sent(life, packet, world) {
@@ -72,17 +65,10 @@ export function answerChecker(): Checker {
       const patienceMs = (2000 * ANSWERS_WAITING) / life.settings.gossipPerSecond
       if (oldest === undefined || world.nowMs - oldest.sinceMs < patienceMs) return undefined
       const wasAway = stalled(world, life, oldest.sinceMs - ABSENCE_OVER_MS)
-      if (!wasAway && world.nowMs - oldest.sinceMs < patienceMs + stalledMs(world, life, oldest.sinceMs))
-        return undefined
+      if (!wasAway && world.nowMs - oldest.sinceMs < patienceMs + stalledMs(world, life, oldest.sinceMs)) return undefined
       debts.shift()
       const held = life.entries.get(oldest.name)?.claim
-      if (
-        !life.running ||
-        held === undefined ||
-        !isWorthAnswering(oldest.heard, held) ||
-        !isMember(life, world, oldest.to)
-      )
-        return undefined
+      if (!life.running || held === undefined || !isWorthAnswering(oldest.heard, held) || !isMember(life, world, oldest.to)) return undefined
       if (wasAway || world.faults.happenedTo(oldest.to.host, ELSEWHERE, oldest.sentMs)) return world.waive('answer')
       return `it received a stale claim about ${oldest.name} from ${oldest.to.host}, and did not answer within ${Math.round(patienceMs)} ms`
     },
@@ -92,13 +78,7 @@ export function answerChecker(): Checker {
 /** Whether the process owed an answer still runs, and the debtor holds it as a member. */
 function isMember(life: WatchedLife, { lives }: CheckedWorld, to: WatchedLife): boolean {
   const entry = life.entries.get(to.name)
-  return (
-    lives.includes(to) &&
-    to.running &&
-    entry !== undefined &&
-    entry.verdict !== 'gone' &&
-    entry.shown === to.cluster.self.instance
-  )
+  return lives.includes(to) && to.running && entry !== undefined && entry.verdict !== 'gone' && entry.shown === to.cluster.self.instance
 }
 
 /** Within one incarnation `suspect` overtakes `alive` all the time; such a sender catches up without an answer. */

@@ -17,11 +17,8 @@ export function blamelessChecker(): Checker {
       const { member } = removed
       const { life, atMs, suspicion } = removed.transition
       const sinceMs = windowFromMs(life, suspicion, atMs)
-      const isExcused =
-        failuresExcuse(world, sinceMs, life, member) ||
-        stallsExcuse(world, sinceMs, life, member) ||
-        couldNotRead(sinceMs, life, member) ||
-        !isFound(world, life, member)
+      const isExcused = failuresExcuse(world, sinceMs, life, member) || stallsExcuse(world, sinceMs, life, member)
+        || couldNotRead(sinceMs, life, member) || !isFound(world, life, member)
       if (isExcused) return world.waive('blameless')
       return `it is removed although it runs; since ${Math.max(0, sinceMs).toFixed(3)} ms too few packets were lost or late to explain it, and neither stalled for long enough`
     },
@@ -31,14 +28,9 @@ export function blamelessChecker(): Checker {
 type VerdictChange = Extract<Transition, { kind: 'verdict' }>
 
 /** The member, if it is removed while it runs, did not say that it leaves, and could be reached as well as the observer. */
-export function removedAlive(
-  transition: Transition,
-  world: CheckedWorld,
-): { readonly transition: VerdictChange; readonly member: WatchedLife } | undefined {
-  if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left')
-    return undefined
-  if ((transition.before !== 'alive' && transition.before !== 'suspect') || transition.about === undefined)
-    return undefined
+export function removedAlive(transition: Transition, world: CheckedWorld): { readonly transition: VerdictChange; readonly member: WatchedLife } | undefined {
+  if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left') return undefined
+  if ((transition.before !== 'alive' && transition.before !== 'suspect') || transition.about === undefined) return undefined
   const member = world.lifeOf(transition.about)
   if (member?.reachable !== true || !transition.life.reachable) return undefined
   return member.running && member.cluster.self.instance === transition.about ? { transition, member } : undefined

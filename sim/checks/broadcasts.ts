@@ -97,17 +97,10 @@ function reportsOverload(life: WatchedLife): boolean {
   return stats !== undefined && stats.queued + stats.dropped + stats.evicted > 0
 }
 
-function judge(
-  { by, atMs, listeners, heard }: Said,
-  world: CheckedWorld,
-  quietMs: number,
-  wasOverloaded: boolean,
-): string | undefined {
+function judge({ by, atMs, listeners, heard }: Said, world: CheckedWorld, quietMs: number, wasOverloaded: boolean): string | undefined {
   // Nobody can repeat what the only one who knew it took along.
   const isTold = (life: WatchedLife): boolean =>
-    [by, ...heard].some(
-      (teller) => teller.host !== life.host && teller.running && lists(teller, life) && lists(life, teller),
-    )
+    [by, ...heard].some((teller) => teller.host !== life.host && teller.running && lists(teller, life) && lists(life, teller))
   const missing = listeners.filter((life) => life.running && !heard.has(life) && isTold(life))
   if (missing.length === 0) return undefined
   const wasDisrupted = isDisturbed(world, atMs) || couldNotRead(atMs, by, ...missing) || !by.running

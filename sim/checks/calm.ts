@@ -36,11 +36,7 @@ function isNamesake(life: WatchedLife, { cluster }: WatchedLife): boolean {
   return life.running && life.cluster.self.name === cluster.self.name
 }
 
-function isOutbid(
-  { life, member }: Extract<Transition, { kind: 'event' }>,
-  lost: WatchedLife,
-  world: CheckedWorld,
-): boolean {
+function isOutbid({ life, member }: Extract<Transition, { kind: 'event' }>, lost: WatchedLife, world: CheckedWorld): boolean {
   const claim = life.entries.get(member.name)?.claim
   if (claim === undefined || saysAlive(claim) || claim.incarnation <= member.incarnation) return false
   const former = world.lifeOf(claim.instance)

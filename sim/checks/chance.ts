@@ -43,10 +43,8 @@ export function chanceChecker(): ChanceChecker {
       const { member } = found
       const { life, suspicion, atMs, claim } = found.transition
       const sinceMs = windowFromMs(life, suspicion, atMs)
-      const isByLoss =
-        world.faults.lastMs('loss') >= sinceMs && unevenMs < sinceMs && !failedBeyondLoss(world, sinceMs, life, member)
-      if (isByLoss && isStallFree(world, sinceMs) && !couldNotRead(sinceMs, life, member))
-        removed.add(`${claim.instance} ${claim.incarnation}`)
+      const isByLoss = world.faults.lastMs('loss') >= sinceMs && unevenMs < sinceMs && !failedBeyondLoss(world, sinceMs, life, member)
+      if (isByLoss && isStallFree(world, sinceMs) && !couldNotRead(sinceMs, life, member)) removed.add(`${claim.instance} ${claim.incarnation}`)
       return undefined
     },
     sent(life, { kind, to = life }, world) {
@@ -58,14 +56,7 @@ export function chanceChecker(): ChanceChecker {
       const more = count - (begun.get(life) ?? count - 1)
       begun.set(life, count)
       const sinceMs = windowFromMs(life, undefined, nowMs)
-      if (
-        more <= 0 ||
-        loss === undefined ||
-        unevenMs >= sinceMs ||
-        failedBeyondLoss(world, sinceMs, life, to) ||
-        !isStallFree(world, sinceMs)
-      )
-        return undefined
+      if (more <= 0 || loss === undefined || unevenMs >= sinceMs || failedBeyondLoss(world, sinceMs, life, to) || !isStallFree(world, sinceMs)) return undefined
       probes += more
       expected += more * falseRemovalsPerProbe(life.settings, Math.max(2, life.size), loss)
       return undefined

@@ -30,8 +30,7 @@ export function endedLivesChecker(): Checker {
     take(transition) {
       if (transition.kind !== 'verdict') return undefined
       const { entry, before, after, about, atMs } = transition
-      if (after !== 'gone' && (before === undefined || before === 'gone' || about !== entry.shown))
-        shownMs.set(entry, atMs)
+      if (after !== 'gone' && (before === undefined || before === 'gone' || about !== entry.shown)) shownMs.set(entry, atMs)
       return undefined
     },
     sent(observer, { kind }, world) {
@@ -47,8 +46,7 @@ export function endedLivesChecker(): Checker {
         const listedMs = world.nowMs - Math.max(sinceMs, shownMs.get(entry) ?? 0)
         if (listedMs <= limitMs(observer, 1)) continue
         const mostMs = extendedLimitMs(observer, world, world.nowMs - listedMs)
-        if (listedMs > mostMs)
-          return `it still lists ${ended.name} ${Math.round(listedMs)} ms after that instance ended; the limit is ${Math.round(mostMs)} ms`
+        if (listedMs > mostMs) return `it still lists ${ended.name} ${Math.round(listedMs)} ms after that instance ended; the limit is ${Math.round(mostMs)} ms`
         if (excused.get(entry) !== instance) world.waive('ended-lives')
         excused.set(entry, instance)
       }

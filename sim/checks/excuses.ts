@@ -17,25 +17,13 @@ import { leastSuspicionMs, longestSuspicionMs } from './promised.ts'
 const FAILURES_BUT_LOSS: readonly DatagramFault[] = FAILURES.filter((kind) => kind !== 'loss')
 
 /** Faults of one host: it neither hears nor answers in time, or believes that it has been away. */
-const STALLS: ReadonlySet<FaultKind> = new Set([
-  'pause',
-  'blocked',
-  'busy',
-  'slow-disk',
-  'clock-jump',
-  'disconnected',
-  'late-network',
-])
+const STALLS: ReadonlySet<FaultKind> = new Set(['pause', 'blocked', 'busy', 'slow-disk', 'clock-jump', 'disconnected', 'late-network'])
 
 /** Stalls whose effect is bounded by their duration. A clock jump has none, and a busy host's delays can outlast it. */
 const TIMED_STALLS: ReadonlySet<FaultKind> = new Set(['pause', 'blocked', 'slow-disk'])
 
 /** The earliest time of a fault that can have contributed to a verdict that an observer gives now. */
-export function windowFromMs(
-  { settings, peak }: WatchedLife,
-  suspicion: WatchedSuspicion | undefined,
-  nowMs: number,
-): number {
+export function windowFromMs({ settings, peak }: WatchedLife, suspicion: WatchedSuspicion | undefined, nowMs: number): number {
   const { probeIntervalMs, rules } = settings
   const suspectedMs = Math.min(suspicion?.sinceMs ?? nowMs, nowMs - longestSuspicionMs(settings, peak))
   return suspectedMs - 2 * (rules.localHealthMax + 1) * probeIntervalMs
@@ -59,11 +47,7 @@ export function isFound(world: Pick<CheckedWorld, 'hostsAt'>, observer: WatchedL
 }
 
 /** The total length of the member's stalls that ended at `sinceMs` or later; Infinity if one cannot be measured. */
-export function stalledMs(
-  { faults }: CheckedWorld,
-  { host, hangs, hasThread, settings }: WatchedLife,
-  sinceMs: number,
-): number {
+export function stalledMs({ faults }: CheckedWorld, { host, hangs, hasThread, settings }: WatchedLife, sinceMs: number): number {
   let totalMs = 0
   // A blocked service stalls the protocol thread only once it is hung.
   for (const { fromMs, untilMs } of hangs) if (untilMs >= sinceMs) totalMs += untilMs - fromMs
@@ -90,16 +74,8 @@ export function stalled(world: CheckedWorld, life: WatchedLife, sinceMs: number)
  * Whether stalls alone can explain a removal. They must hold up the refutation for a whole suspicion, of which half is
  * allowed for gossip and latency.
  */
-export function stallsExcuse(
-  world: CheckedWorld,
-  sinceMs: number,
-  observer: WatchedLife,
-  removed: WatchedLife,
-): boolean {
-  return (
-    stalledMs(world, observer, sinceMs) + stalledMs(world, removed, sinceMs) >
-    leastSuspicionMs(observer.settings, 2) / 2
-  )
+export function stallsExcuse(world: CheckedWorld, sinceMs: number, observer: WatchedLife, removed: WatchedLife): boolean {
+  return stalledMs(world, observer, sinceMs) + stalledMs(world, removed, sinceMs) > leastSuspicionMs(observer.settings, 2) / 2
 }
 
 function anyStalled(world: CheckedWorld, sinceMs: number): boolean {
@@ -117,12 +93,7 @@ export function isStallFree(world: CheckedWorld, sinceMs: number): boolean {
 const QUESTIONS = 3
 
 /** Whether the datagrams that failed can have made the observer remove the other. */
-export function failuresExcuse(
-  world: CheckedWorld,
-  sinceMs: number,
-  observer: WatchedLife,
-  removed: WatchedLife,
-): boolean {
+export function failuresExcuse(world: CheckedWorld, sinceMs: number, observer: WatchedLife, removed: WatchedLife): boolean {
   if (!datagramsFailed(world, sinceMs, observer, removed)) return false
   if (anyStalled(world, sinceMs) || couldNotRead(sinceMs, ...world.lives)) return true
   return world.faults.failedWithAnyone(removed.host, QUESTIONS, sinceMs)

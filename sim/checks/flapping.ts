@@ -17,11 +17,7 @@ export function flappingChecker(): Checker {
       if (transition.kind !== 'event' || transition.event !== 'join') return undefined
       const { life, member, atMs } = transition
       const joined = world.lifeOf(member.instance)
-      if (
-        joined?.running !== true ||
-        world.lives.some((other) => other !== joined && world.hostsAt(other, member.host).includes(joined.host))
-      )
-        return undefined
+      if (joined?.running !== true || world.lives.some((other) => other !== joined && world.hostsAt(other, member.host).includes(joined.host))) return undefined
       const key = `${life.host} ${life.bornMs} ${member.instance} ${member.address}`
       const beforeMs = joinedMs.get(key) ?? -Infinity
       joinedMs.set(key, atMs)

@@ -27,9 +27,7 @@ export function healChecker(): Checker {
         if (rounds.has(life)) due += 1 / life.size
         rounds.set(life, life.now())
       }
-      return due < DUE
-        ? undefined
-        : `it holds ${life.failed} as failed, and of ${DUE} probes due to failed members none was sent`
+      return due < DUE ? undefined : `it holds ${life.failed} as failed, and of ${DUE} probes due to failed members none was sent`
     },
   }
 }

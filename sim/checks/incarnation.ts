@@ -11,9 +11,7 @@ export function incarnationChecker(): Checker {
     take(transition) {
       if (transition.kind !== 'claim' || transition.before === undefined) return undefined
       const { before, after } = transition
-      return isHigher(after, before)
-        ? undefined
-        : `the claim went from ${claimWords(before)} to ${claimWords(after)}, which is not higher`
+      return isHigher(after, before) ? undefined : `the claim went from ${claimWords(before)} to ${claimWords(after)}, which is not higher`
     },
   }
 }

@@ -35,9 +35,7 @@ export function namesakeChecker(): Checker {
       if (lives.returns.length <= RETURNS) return undefined
       const first = lives.returns.shift() ?? -Infinity
       const restMs = REST * life.settings.probeIntervalMs
-      return ownMs - first >= restMs
-        ? undefined
-        : `the name went back to an earlier instance ${RETURNS + 1} times within ${restMs} ms`
+      return ownMs - first >= restMs ? undefined : `the name went back to an earlier instance ${RETURNS + 1} times within ${restMs} ms`
     },
   }
 }

@@ -23,11 +23,8 @@ export function repairChecker(): Checker {
       if (kind !== 'compare' || to === undefined || !to.running || to === life) return undefined
       const sinceMs = world.nowMs - LONGEST_CONVERSATION * life.settings.requestTimeoutMs
       if (life.listChangedMs >= sinceMs || to.listChangedMs >= sinceMs || !holdTheSame(life, to)) return undefined
-      const isExcused =
-        stalled(world, life, sinceMs) ||
-        stalled(world, to, sinceMs) ||
-        failedBeyondLoss(world, sinceMs, life, to) ||
-        world.faults.lastMs('stranger') >= sinceMs
+      const isExcused = stalled(world, life, sinceMs) || stalled(world, to, sinceMs)
+        || failedBeyondLoss(world, sinceMs, life, to) || world.faults.lastMs('stranger') >= sinceMs
       if (isExcused) return world.waive('repair')
       return `it starts anti-entropy with ${to.host}, although their lists have been identical since ${sinceMs.toFixed(3)} ms`
     },
@@ -41,14 +38,7 @@ function holdTheSame(one: WatchedLife, other: WatchedLife): boolean {
 function isWithin(one: WatchedLife, other: WatchedLife): boolean {
   for (const { name, claim } of one.entries.values()) {
     const held = other.entries.get(name)?.claim
-    if (
-      saysAlive(claim) &&
-      (held === undefined ||
-        !saysAlive(held) ||
-        held.incarnation !== claim.incarnation ||
-        held.instance !== claim.instance)
-    )
-      return false
+    if (saysAlive(claim) && (held === undefined || !saysAlive(held) || held.incarnation !== claim.incarnation || held.instance !== claim.instance)) return false
   }
   return true
 }

@@ -9,14 +9,11 @@ export function selfBeliefChecker(): Checker {
     name: 'self-belief',
     take(transition) {
       const { kind, life } = transition
-      if ((kind !== 'claim' && kind !== 'verdict') || life.observes || transition.entry.name !== life.name)
-        return undefined
+      if ((kind !== 'claim' && kind !== 'verdict') || life.observes || transition.entry.name !== life.name) return undefined
       if (kind === 'verdict') return transition.after === 'alive' ? undefined : `it believes itself ${transition.after}`
       const { after } = transition
       const leaves = after.state === 'left' && life.cluster.state === 'leaving'
-      return leaves || after.state === 'alive'
-        ? undefined
-        : `it claims ${claimWords(after)} about itself while it is ${life.cluster.state}`
+      return leaves || after.state === 'alive' ? undefined : `it claims ${claimWords(after)} about itself while it is ${life.cluster.state}`
     },
   }
 }

@@ -27,8 +27,7 @@ export function separationChecker(): Checker {
         parents.set(rootOf(first), rootOf(life.host))
       }
       for (const seed of life.seeds) {
-        for (const host of [...world.hostsAt(life, seed), ...world.hostsBehind(seed)])
-          parents.set(rootOf(host), rootOf(life.host))
+        for (const host of [...world.hostsAt(life, seed), ...world.hostsBehind(seed)]) parents.set(rootOf(host), rootOf(life.host))
       }
     }
   }

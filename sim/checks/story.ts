@@ -30,12 +30,7 @@ export function storyChecker(): Checker {
   const storyOf = (life: WatchedLife): Story => {
     const known = stories.get(life)
     if (known !== undefined) return known
-    const made = {
-      members: new Map(life.firstMembers.map((member) => [member.name, member])),
-      replaced: undefined,
-      unacked: new Set<string>(),
-      events: 0,
-    }
+    const made = { members: new Map(life.firstMembers.map((member) => [member.name, member])), replaced: undefined, unacked: new Set<string>(), events: 0 }
     stories.set(life, made)
     return made
   }
@@ -43,30 +38,18 @@ export function storyChecker(): Checker {
     name: 'story',
     take(transition, world) {
       const { life } = transition
-      if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread)
-        removed.set(life, (removed.get(life) ?? new Set()).add(transition.about))
-      if (
-        transition.kind === 'verdict' &&
-        transition.about !== undefined &&
-        transition.about !== transition.entry.shown &&
-        transition.cause.by === 'packet'
-      ) {
+      if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread) removed.set(life, (removed.get(life) ?? new Set()).add(transition.about))
+      if (transition.kind === 'verdict' && transition.about !== undefined && transition.about !== transition.entry.shown && transition.cause.by === 'packet') {
         const successor = world.lifeOf(transition.claim.instance)
-        const isByAck =
-          successor?.host === transition.cause.from && acked.get(successor)?.get(life) === transition.cause.sentMs
+        const isByAck = successor?.host === transition.cause.from && acked.get(successor)?.get(life) === transition.cause.sentMs
         if (!isByAck) storyOf(life).unacked.add(transition.about)
       }
       if (transition.kind !== 'event') return undefined
       const story = storyOf(life)
-      return (
-        missingJoin(story, life, transition) ??
-        wrongEvent(story, transition, world, removed.get(life)) ??
-        disagreement(story, life, transition.member.name)
-      )
+      return missingJoin(story, life, transition) ?? wrongEvent(story, transition, world, removed.get(life)) ?? disagreement(story, life, transition.member.name)
     },
     sent(life, { kind, to }, { nowMs }) {
-      if (kind === 'ack' && to !== undefined && acked.get(life)?.has(to) !== true)
-        acked.set(life, (acked.get(life) ?? new WeakMap()).set(to, nowMs))
+      if (kind === 'ack' && to !== undefined && acked.get(life)?.has(to) !== true) acked.set(life, (acked.get(life) ?? new WeakMap()).set(to, nowMs))
       return undefined
     },
     quiet({ lives, nowMs }: CheckedWorld) {
@@ -82,20 +65,12 @@ export function storyChecker(): Checker {
 }
 
 /** What is wrong with the event at this point, if anything; adds it to the replay. */
-function wrongEvent(
-  story: Story,
-  { life, event, member, reason, atMs }: MemberEvent,
-  world: CheckedWorld,
-  removed?: ReadonlySet<string | undefined>,
-): string | undefined {
+function wrongEvent(story: Story, { life, event, member, reason, atMs }: MemberEvent, world: CheckedWorld, removed?: ReadonlySet<string | undefined>): string | undefined {
   const { members } = story
   const { name } = member
   if (name === life.name && !life.observes) return `${event} is about itself`
   const before = members.get(name)
-  const isOther =
-    before !== undefined &&
-    before.instance !== member.instance &&
-    !(event === 'update' && isRenewal(before, member, world))
+  const isOther = before !== undefined && before.instance !== member.instance && !(event === 'update' && isRenewal(before, member, world))
   if (event === 'join' ? before !== undefined : before === undefined || isOther) {
     return `${event} of ${member.instance}, while ${before === undefined ? 'nobody of that name is a member' : `${before.instance} is the member of that name`}`
   }
@@ -104,12 +79,8 @@ function wrongEvent(
   }
   if (event === 'leave') members.delete(name)
   else members.set(name, member)
-  const isSucceeded =
-    reason === 'replaced' && life.entries.get(name)?.verdict !== 'gone' && removed?.has(member.instance) !== true
-  story.replaced =
-    isSucceeded && !story.unacked.has(member.instance) && !isAddressTaken(story, life, name)
-      ? { name, atMs }
-      : undefined
+  const isSucceeded = reason === 'replaced' && life.entries.get(name)?.verdict !== 'gone' && removed?.has(member.instance) !== true
+  story.replaced = isSucceeded && !story.unacked.has(member.instance) && !isAddressTaken(story, life, name) ? { name, atMs } : undefined
   return undefined
 }
 
@@ -125,12 +96,7 @@ function isRenewal(before: Member, after: Member, world: CheckedWorld): boolean 
   return life !== undefined && life === world.lifeOf(before.instance)
 }
 
-function follows(
-  event: Exclude<MemberEvent['event'], 'join'>,
-  before: Member,
-  { state }: Member,
-  reason: MemberEvent['reason'],
-): boolean {
+function follows(event: Exclude<MemberEvent['event'], 'join'>, before: Member, { state }: Member, reason: MemberEvent['reason']): boolean {
   switch (event) {
     case 'update':
       return state === before.state
@@ -146,11 +112,7 @@ function follows(
 }
 
 /** A member that was replaced, without a join of its other life in the same tick. */
-function missingJoin(
-  { replaced }: Story,
-  life: WatchedLife,
-  now: Pick<MemberEvent, 'atMs'> & Partial<Pick<MemberEvent, 'event' | 'member'>>,
-): string | undefined {
+function missingJoin({ replaced }: Story, life: WatchedLife, now: Pick<MemberEvent, 'atMs'> & Partial<Pick<MemberEvent, 'event' | 'member'>>): string | undefined {
   if (replaced === undefined || life.hides) return undefined
   if (now.event === 'join' && now.member?.name === replaced.name && now.atMs === replaced.atMs) return undefined
   return `${replaced.name} was replaced, and its new instance did not join at once`
@@ -159,15 +121,12 @@ function missingJoin(
 function disagreement(story: Story, { cluster, observes }: WatchedLife, name: string): string | undefined {
   const { members } = story
   if (cluster.member(name) !== members.get(name)) return 'member() differs from what the last event said'
-  if (cluster.size !== members.size + (observes ? 0 : 1))
-    return `size is ${cluster.size}, but by the events there are ${members.size} others`
+  if (cluster.size !== members.size + (observes ? 0 : 1)) return `size is ${cluster.size}, but by the events there are ${members.size} others`
   return ++story.events % WHOLE_EACH === 0 ? difference(story, { cluster }) : undefined
 }
 
 function difference({ members }: Story, { cluster }: Pick<WatchedLife, 'cluster'>): string | undefined {
-  const stranger = cluster
-    .members()
-    .find((member) => member.name !== cluster.self.name && members.get(member.name) !== member)
+  const stranger = cluster.members().find((member) => member.name !== cluster.self.name && members.get(member.name) !== member)
   if (stranger !== undefined) return `members() shows ${stranger.name} in a state that no event reported`
   const missing = [...members.keys()].find((name) => cluster.member(name) === undefined)
   return missing === undefined ? undefined : `members() lacks ${missing}, although no event said that it left`

@@ -50,19 +50,11 @@ export function suspicionLeastChecker(): Checker {
     },
     take(transition, world) {
       const { faults } = world
-      if (
-        transition.kind === 'event' &&
-        transition.reason === 'failed' &&
-        removed.get(transition.life)?.has(transition.member.instance) !== true
-      ) {
-        return isDisplaced(transition, advertised, world)
-          ? undefined
-          : 'it leaves without a verdict, and no other process has acked at its address'
+      if (transition.kind === 'event' && transition.reason === 'failed' && removed.get(transition.life)?.has(transition.member.instance) !== true) {
+        return isDisplaced(transition, advertised, world) ? undefined : 'it leaves without a verdict, and no other process has acked at its address'
       }
-      if (transition.kind === 'verdict' && transition.after === 'gone')
-        removed.set(transition.life, (removed.get(transition.life) ?? new Set()).add(transition.about))
-      if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left')
-        return undefined
+      if (transition.kind === 'verdict' && transition.after === 'gone') removed.set(transition.life, (removed.get(transition.life) ?? new Set()).add(transition.about))
+      if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left') return undefined
       const { before, life, suspicion, ownMs, atMs } = transition
       const { settings } = life
       if (before !== 'alive' && before !== 'suspect') return undefined
@@ -80,18 +72,12 @@ export function suspicionLeastChecker(): Checker {
 }
 
 /** Whether another process has acked where the member was listed, or where it has moved to. Attackers' members are not tracked. */
-function isDisplaced(
-  { life, member }: Extract<Transition, { kind: 'event' }>,
-  advertised: ReadonlyMap<WatchedLife, Advertised>,
-  world: CheckedWorld,
-): boolean {
+function isDisplaced({ life, member }: Extract<Transition, { kind: 'event' }>, advertised: ReadonlyMap<WatchedLife, Advertised>, world: CheckedWorld): boolean {
   const own = world.lifeOf(member.instance)
   if (own === undefined) return true
   const movedTo = life.entries.get(member.name)?.claim.address
   const places = [member.address, movedTo && addressText(movedTo)]
-  const ackers = [...advertised].filter(([, { atAcks }]) =>
-    [...atAcks].some((address) => places.includes(address && addressText(address))),
-  )
+  const ackers = [...advertised].filter(([, { atAcks }]) => [...atAcks].some((address) => places.includes(address && addressText(address))))
   return ackers.some(([other]) => other !== own && (other.host !== own.host || other.bornMs >= own.bornMs))
 }
 
@@ -105,8 +91,7 @@ function leastMs(settings: Settings, { own, leastSize }: WatchedSuspicion): numb
  * follow each other at once, are one: the engine sees a single missed wake-up.
  */
 function stoodStillMs(faults: Faults, { host, bornMs, settings }: WatchedLife, fromMs: number, toMs: number): number {
-  const noticed = (lastedMs: number): number =>
-    isStall(lastedMs - STALL_SEEN_AFTER_MS, settings) ? lastedMs - STALL_SEEN_AFTER_MS : 0
+  const noticed = (lastedMs: number): number => (isStall(lastedMs - STALL_SEEN_AFTER_MS, settings) ? lastedMs - STALL_SEEN_AFTER_MS : 0)
   let stoodMs = 0
   let lastedMs = 0
   let countedTo = fromMs

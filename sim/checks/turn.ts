@@ -30,13 +30,7 @@ export function turnChecker(): Checker {
   const turnsOf = (life: WatchedLife): Turns => {
     const known = turns.get(life)
     if (known !== undefined) return known
-    const made = {
-      intervals: 0,
-      asked: new Map(life.firstMembers.map(({ instance }) => [instance, 0])),
-      ownMs: life.now(),
-      stretch: 1,
-      sweptAt: 0,
-    }
+    const made = { intervals: 0, asked: new Map(life.firstMembers.map(({ instance }) => [instance, 0])), ownMs: life.now(), stretch: 1, sweptAt: 0 }
     turns.set(life, made)
     return made
   }
@@ -82,8 +76,7 @@ function passedOver(life: WatchedLife, { asked, intervals }: Turns, world: Check
       // While its address is wrong, nobody can tell whom a ping was for: its turns count from when it is right.
       asked.set(instance, intervals)
       world.waive('turn')
-    } else if (intervals - since > MISCOUNT * promised)
-      return `it has not probed ${member.host} for ${Math.floor(intervals - since)} intervals; with ${peak} members the limit is ${promised}`
+    } else if (intervals - since > MISCOUNT * promised) return `it has not probed ${member.host} for ${Math.floor(intervals - since)} intervals; with ${peak} members the limit is ${promised}`
   }
   return undefined
 }

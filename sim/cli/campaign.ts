@@ -28,60 +28,41 @@ export interface Campaign {
 }
 
 /** Runs a campaign, with each player doing one job at a time, and adds the results to the tally. */
-export async function runCampaign(
-  { seeds: [first, last], jobsOf = (seed) => [{ seed }], onSeed, stopAfter, signal }: Campaign,
-  players: readonly Player[],
-  tally: Tally,
-): Promise<void> {
-  const isOver = (): boolean =>
-    signal?.aborted === true || tally.failures.length >= stopAfter || tally.failures.some(({ isMistake }) => isMistake)
+export async function runCampaign({ seeds: [first, last], jobsOf = (seed) => [{ seed }], onSeed, stopAfter, signal }: Campaign, players: readonly Player[], tally: Tally): Promise<void> {
+  const isOver = (): boolean => signal?.aborted === true || tally.failures.length >= stopAfter || tally.failures.some(({ isMistake }) => isMistake)
   let end = (): void => {}
   // A world may take minutes, and neither an interruption nor a failure should wait for the others.
   const ended = new Promise<void>((resolve) => (end = resolve))
   signal?.addEventListener('abort', end)
-  const forEach = async <Item>(
-    next: () => Item | undefined,
-    act: (player: Player, item: Item) => Promise<void>,
-  ): Promise<void> => {
-    await Promise.race([
-      ended,
-      Promise.all(
-        players.map(async (player) => {
-          for (let item = next(); item !== undefined && !isOver(); item = next()) await act(player, item)
-          if (isOver()) end()
-        }),
-      ),
-    ])
+  const forEach = async <Item>(next: () => Item | undefined, act: (player: Player, item: Item) => Promise<void>): Promise<void> => {
+    await Promise.race([ended, Promise.all(players.map(async (player) => {
+      for (let item = next(); item !== undefined && !isOver(); item = next()) await act(player, item)
+      if (isOver()) end()
+    }))])
   }
   let next = first
-  await forEach(
-    () => (next <= last ? next++ : undefined),
-    async (player, seed) => {
-      for (const [index, job] of jobsOf(seed).entries()) {
-        const examined = await player(job)
-        // One world in a hundred, which costs one percent, and the first of each range, so that even the shortest checks it.
-        const again = (seed === first && index === 0) || seed % 100 === 0 ? await player(job) : undefined
-        if (isOver()) return
-        tally.add(examined, again)
-        // The files of a failure are named after its seed, so a second one would replace them.
-        if (tally.failures.at(-1)?.seed === seed) break
-      }
-      onSeed?.()
-    },
-  )
+  await forEach(() => (next <= last ? next++ : undefined), async (player, seed) => {
+    for (const [index, job] of jobsOf(seed).entries()) {
+      const examined = await player(job)
+      // One world in a hundred, which costs one percent, and the first of each range, so that even the shortest checks it.
+      const again = (seed === first && index === 0) || seed % 100 === 0 ? await player(job) : undefined
+      if (isOver()) return
+      tally.add(examined, again)
+      // The files of a failure are named after its seed, so a second one would replace them.
+      if (tally.failures.at(-1)?.seed === seed) break
+    }
+    onSeed?.()
+  })
   for (let round = 0; tally.failures.length === 0 && !isOver(); round++) {
     const candidates = [...tally.candidates(round)]
     if (candidates.length === 0) return
-    await forEach(
-      () => candidates.shift(),
-      async (player, [kind, whole]) => {
-        const examined = await player({ seed: whole.seed, theme: whole.theme, without: kind.kind })
-        if (isOver()) return
-        if (!examined.outcome.ok) tally.failures.push(examined)
-        kind.replayed++
-        if (examined.outcomeHash !== whole.outcomeHash) kind.changed++
-      },
-    )
+    await forEach(() => candidates.shift(), async (player, [kind, whole]) => {
+      const examined = await player({ seed: whole.seed, theme: whole.theme, without: kind.kind })
+      if (isOver()) return
+      if (!examined.outcome.ok) tally.failures.push(examined)
+      kind.replayed++
+      if (examined.outcomeHash !== whole.outcomeHash) kind.changed++
+    })
   }
 }
 
@@ -161,12 +142,7 @@ export class Tally {
    * `mostReplays`: how many worlds are played again without a kind of fault before it counts as one that changes nothing. `subject` is what
    * the swarm is to judge.
    */
-  constructor(
-    kinds: readonly FaultKind[] = COMMON_FAULTS,
-    mostReplays = 0,
-    subject: 'protocol' | 'service' | 'program' = 'protocol',
-    areShort = false,
-  ) {
+  constructor(kinds: readonly FaultKind[] = COMMON_FAULTS, mostReplays = 0, subject: 'protocol' | 'service' | 'program' = 'protocol', areShort = false) {
     this.#areShort = areShort
     this.#isProgram = subject === 'program'
     this.subject = subject === 'program' ? 'service' : subject
@@ -237,9 +213,7 @@ export class Tally {
   /** Convergence as a fraction of its bound; undefined if no world converged. */
   get convergence(): { readonly median: number; readonly nearlyMost: number; readonly most: number } | undefined {
     const { ratios } = this
-    return ratios.count === 0
-      ? undefined
-      : { median: ratios.quantile(0.5), nearlyMost: ratios.quantile(0.99), most: ratios.quantile(1) }
+    return ratios.count === 0 ? undefined : { median: ratios.quantile(0.5), nearlyMost: ratios.quantile(0.99), most: ratios.quantile(1) }
   }
 
   /** Removals of running members where loss was the only fault. One world proves nothing, as an unlucky one may lose many in a row. */
@@ -252,37 +226,23 @@ export class Tally {
   /** What the worlds do not prove, if there were enough of them to prove it. Each entry fails the swarm. */
   get unproven(): readonly string[] {
     if (this.worlds === 0) return ['no scenario ran, as none of these seeds has all the required faults']
-    const uncovered = gapsIn({ ...(this.exercised ?? NOTHING_EXERCISED), runs: this.worlds, limit: '--seeds' }).map(
-      gapText,
-    )
+    const uncovered = gapsIn({ ...(this.exercised ?? NOTHING_EXERCISED), runs: this.worlds, limit: '--seeds' }).map(gapText)
     // A plain client or server may rightly behave the same under every fault.
     if (this.#isProgram || uncovered.length > 0) return uncovered
     if (this.subject === 'service') {
       // Most services are right not to care about some faults. One that cares about none was hardly used.
-      const isIdle =
-        this.worlds >= LEAST_WORLDS &&
-        this.#mostReplays > 0 &&
-        this.kinds.length > 0 &&
-        this.kinds.every(({ changed }) => changed === 0)
+      const isIdle = this.worlds >= LEAST_WORLDS && this.#mostReplays > 0 && this.kinds.length > 0 && this.kinds.every(({ changed }) => changed === 0)
       return isIdle ? ['no fault made a difference to the service, so it was hardly tested'] : []
     }
     const { nearlyMost = 0 } = this.convergence ?? {}
     const named = (what: string, kinds: readonly KindTally[]): readonly string[] =>
-      this.worlds < LEAST_WORLDS || kinds.length === 0 ? [] : [`${enumerated(kinds.map(({ kind }) => kind))} ${what}`]
+      (this.worlds < LEAST_WORLDS || kinds.length === 0 ? [] : [`${enumerated(kinds.map(({ kind }) => kind))} ${what}`])
     return [
-      ...named(
-        'happened in no scenario',
-        this.kinds.filter(({ worlds }) => worlds === 0),
-      ),
-      ...named(
-        'changed no outcome',
-        this.kinds.filter(({ worlds, changed }) => this.#mostReplays > 0 && worlds > 0 && changed === 0),
-      ),
-      ...(this.#areShort || this.ratios.count < LEAST_RATIOS || nearlyMost > LEAST_RATIO
-        ? []
-        : [
-            `the bound of convergence is slack: 99 of 100 scenarios took at most ${nearlyMost.toFixed(3)} of it, and more than ${LEAST_RATIO} is required`,
-          ]),
+      ...named('happened in no scenario', this.kinds.filter(({ worlds }) => worlds === 0)),
+      ...named('changed no outcome', this.kinds.filter(({ worlds, changed }) => this.#mostReplays > 0 && worlds > 0 && changed === 0)),
+      ...(this.#areShort || this.ratios.count < LEAST_RATIOS || nearlyMost > LEAST_RATIO ? [] : [
+        `the bound of convergence is slack: 99 of 100 scenarios took at most ${nearlyMost.toFixed(3)} of it, and more than ${LEAST_RATIO} is required`,
+      ]),
     ]
   }
 

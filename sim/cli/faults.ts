@@ -9,21 +9,7 @@ import { firstHosts, type Step } from '../scenario/scenario.ts'
 import { type Argument, blaming, data, time, UsageError } from '../../src/cli/command.ts'
 import { withFullDurations } from './overlaps.ts'
 
-type FaultName =
-  | 'partition'
-  | 'cut'
-  | 'crash'
-  | 'exit'
-  | 'vanish'
-  | 'leave'
-  | 'restart'
-  | 'move'
-  | 'add'
-  | 'pause'
-  | 'block'
-  | 'block-service'
-  | 'slow-service'
-  | 'busy'
+type FaultName = 'partition' | 'cut' | 'crash' | 'exit' | 'vanish' | 'leave' | 'restart' | 'move' | 'add' | 'pause' | 'block' | 'block-service' | 'slow-service' | 'busy'
 
 interface Fault {
   readonly name: FaultName
@@ -39,28 +25,12 @@ interface Fault {
   readonly delay?: { readonly byMs: number; readonly share?: unknown }
 }
 
-type FaultArgument = Argument & {
-  readonly form: string
-  readonly repeats: true
-  readonly read: (text: string) => Fault
-}
+type FaultArgument = Argument & { readonly form: string; readonly repeats: true; readonly read: (text: string) => Fault }
 
 /** Key: argument. */
 export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
-  partition: fault(
-    'partition',
-    '<groups>@<from>..<until>',
-    '50/50@30s..90s',
-    'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50',
-  ),
-  cut: withCutOptions(
-    fault(
-      'cut',
-      '<group>/<group>@<from>..<until>',
-      'm0/m1,m2@30s..60s',
-      'drops traffic from the first group to the second, one way only. Options may follow the times, as in @30s..60s,stateful,tcp: both, stateful, reject, and tcp or udp. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others',
-    ),
-  ),
+  partition: fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50'),
+  cut: withCutOptions(fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. Options may follow the times, as in @30s..60s,stateful,tcp: both, stateful, reject, and tcp or udp. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others')),
   crash: fault('crash', '<hosts>@<time>', '3@20s', 'kills processes; their hosts reply with ICMP port unreachable'),
   exit: fault('exit', '<hosts>@<time>', '1@20s', 'processes exit without leaving; their members send an exit notice'),
   vanish: fault('vanish', '<hosts>@<time>', 'm3,m4@20s', 'machines disappear silently'),
@@ -70,20 +40,8 @@ export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
   add: fault('add', '<number>@<time>', '5@20s', 'new members start'),
   pause: fault('pause', '<hosts>@<from>..<until>', '2@10s..15s', 'pauses processes'),
   block: fault('block', '<hosts>@<from>..<until>', '2@10s..15s', 'sends and receives wait while timers run'),
-  'block-service': fault(
-    'block-service',
-    '<hosts>@<from>..<until>',
-    '2@10s..15s',
-    'blocks event loops; without --thread, this is a pause',
-  ),
-  'slow-service': withDelay(
-    fault(
-      'slow-service',
-      '<hosts>@<from>..<until>,<delay>',
-      'm1@10s..60s,3s',
-      'requests from other hosts reach the services late, while their members stay healthy. A share of the requests may follow, as in m1@10s..60s,3s,20%',
-    ),
-  ),
+  'block-service': fault('block-service', '<hosts>@<from>..<until>', '2@10s..15s', 'blocks event loops; without --thread, this is a pause'),
+  'slow-service': withDelay(fault('slow-service', '<hosts>@<from>..<until>,<delay>', 'm1@10s..60s,3s', 'requests from other hosts reach the services late, while their members stay healthy. A share of the requests may follow, as in m1@10s..60s,3s,20%')),
   busy: fault('busy', '<hosts>@<from>..<until>', '50%@10s..60s', 'overloads machines, so that processes wake late'),
 }
 
@@ -117,11 +75,7 @@ function withDelay(plain: FaultArgument): FaultArgument {
     const [delay = '', share, ...more] = text.slice(comma + 1).split(',')
     if (comma === -1 || more.length > 0) throw new UsageError(`must be ${plain.form}, such as ${plain.example}`)
     const period = readPlain(text.slice(0, comma))
-    return {
-      ...period,
-      delay: { byMs: time(delay), ...(share === undefined ? {} : { share: data(share) }) },
-      argument: `--slow-service ${text}`,
-    }
+    return { ...period, delay: { byMs: time(delay), ...(share === undefined ? {} : { share: data(share) }) }, argument: `--slow-service ${text}` }
   }
   return { ...plain, read }
 }
@@ -137,21 +91,10 @@ function withCutOption(options: CutOptions, word: string): CutOptions {
  * The steps in the order of their times, each with the argument that it comes from. Only who runs can crash, and who is down restarts
  * first, so the faults are taken in their order too.
  */
-export function placed(
-  faults: readonly Fault[],
-  members: number,
-  seed: number,
-): readonly (readonly [step: Step, argument: string])[] {
+export function placed(faults: readonly Fault[], members: number, seed: number): readonly (readonly [step: Step, argument: string])[] {
   const hosts = new Hosts(members, seed)
-  const steps = faults
-    .toSorted((one, other) => one.fromMs - other.fromMs)
-    .flatMap((one) =>
-      blaming(one.argument, () => hosts.steps(one)).map((step) => ({
-        step,
-        argument: one.argument,
-        untilMs: one.untilMs,
-      })),
-    )
+  const steps = faults.toSorted((one, other) => one.fromMs - other.fromMs)
+    .flatMap((one) => blaming(one.argument, () => hosts.steps(one)).map((step) => ({ step, argument: one.argument, untilMs: one.untilMs })))
     .toSorted((one, other) => one.step.atMs - other.step.atMs)
   return withFullDurations(steps).map(({ step, argument }) => [step, argument])
 }
@@ -184,26 +127,18 @@ class Hosts {
     switch (name) {
       case 'partition': {
         const groups = NUMBER.test(whom) ? [this.#chosen(fault, this.#up)] : this.#groups(fault)
-        if (groups.length === 1 && groups.flat().length >= (NUMBER.test(whom) ? this.#up : this.#all).length)
-          throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
+        if (groups.length === 1 && groups.flat().length >= (NUMBER.test(whom) ? this.#up : this.#all).length) throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
         if (atMs < Math.max(this.#partitionEndsMs, this.#cutEndsMs)) throw new UsageError(OVERLAP)
         this.#partitionEndsMs = untilMs
         // The last group is "all others" if everybody is in one.
-        return [
-          { atMs, do: name, groups: groups.flat().length < this.#all.length ? groups : groups.slice(0, -1) },
-          { atMs: untilMs, do: 'heal' },
-        ]
+        return [{ atMs, do: name, groups: groups.flat().length < this.#all.length ? groups : groups.slice(0, -1) }, { atMs: untilMs, do: 'heal' }]
       }
       case 'cut': {
         const [from, to, ...more] = this.#groups(fault)
-        if (from === undefined || to === undefined || more.length > 0)
-          throw new UsageError('must be two groups, such as m0/m1,m2')
+        if (from === undefined || to === undefined || more.length > 0) throw new UsageError('must be two groups, such as m0/m1,m2')
         if (atMs < this.#partitionEndsMs) throw new UsageError(OVERLAP)
         this.#cutEndsMs = Math.max(this.#cutEndsMs, untilMs)
-        return [
-          { atMs, do: name, from, to, ...fault.options },
-          { atMs: untilMs, do: 'heal', groups: [from, to] },
-        ]
+        return [{ atMs, do: name, from, to, ...fault.options }, { atMs: untilMs, do: 'heal', groups: [from, to] }]
       }
       case 'crash':
       case 'exit':
@@ -225,9 +160,7 @@ class Hosts {
       case 'busy':
         return this.#chosen(fault, this.#up).map((host) => ({ atMs, do: name, host, forMs: untilMs - atMs }))
       case 'slow-service':
-        return this.#chosen(fault, this.#up).map(
-          (host) => ({ atMs, do: 'block-service', host, forMs: untilMs - atMs, ...fault.delay }) as Step,
-        )
+        return this.#chosen(fault, this.#up).map((host) => ({ atMs, do: 'block-service', host, forMs: untilMs - atMs, ...fault.delay }) as Step)
       case 'add':
         if (!/^[1-9]\d{0,3}$/.test(whom)) throw new UsageError('must be 1 to 9999 new members')
         return Array.from({ length: Number(whom) }, () => {
@@ -248,8 +181,7 @@ class Hosts {
   #chosen({ name, whom, fromMs }: Fault, from: readonly string[]): readonly string[] {
     if (!NUMBER.test(whom)) return namesIn(whom)
     const count = whom.endsWith('%') ? Math.round(Number(data(whom)) * this.#all.length) : Number(whom)
-    if (!(count >= 1 && count <= from.length))
-      throw new UsageError(`needs ${count} hosts, and there are ${from.length} to choose from`)
+    if (!(count >= 1 && count <= from.length)) throw new UsageError(`needs ${count} hosts, and there are ${from.length} to choose from`)
     const drawn = new Set(sample(fork(this.#seed, 'command', name, fromMs), from, count, () => true))
     return this.#all.filter((host) => drawn.has(host))
   }

@@ -10,15 +10,6 @@ export class SwarmThread extends WorkerThread {
   async play(job: Job): Promise<Examined> {
     const result = await this.request<Examined>(job)
     if (typeof result !== 'string') return result
-    return {
-      ...job,
-      outcome: { ok: false, kind: 'crash', message: result, atMs: 0 },
-      faults: {},
-      ratio: undefined,
-      outcomeHash: '',
-      traceHash: '',
-      members: 0,
-      virtualMs: 0,
-    }
+    return { ...job, outcome: { ok: false, kind: 'crash', message: result, atMs: 0 }, faults: {}, ratio: undefined, outcomeHash: '', traceHash: '', members: 0, virtualMs: 0 }
   }
 }

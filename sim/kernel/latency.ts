@@ -14,12 +14,7 @@ export type LatencyOptions =
   /** Never less than `leastMs`, `meanMs` on average, and now and then several times that. */
   | { readonly distribution: 'exponential'; readonly leastMs: number; readonly meanMs: number }
   /** Half of them take less than `medianMs`. `sigma` is the spread; with 1, one in a hundred takes more than ten medians. */
-  | {
-      readonly distribution: 'log-normal'
-      readonly leastMs?: number | undefined
-      readonly medianMs: number
-      readonly sigma: number
-    }
+  | { readonly distribution: 'log-normal'; readonly leastMs?: number | undefined; readonly medianMs: number; readonly sigma: number }
 
 /** A uniform latency, which most links have and which costs one multiplication. Other distributions are in `drawn`. */
 export interface Latency {
@@ -39,11 +34,7 @@ export function latencyOf(options: LatencyOptions): Latency {
   }
   const { sigma } = options
   const medianMs = options.medianMs - leastMs
-  return {
-    leastMs,
-    spreadMs: 0,
-    drawn: (first, second) => leastMs + medianMs * exponential(sigma * normal(first, second)),
-  }
+  return { leastMs, spreadMs: 0, drawn: (first, second) => leastMs + medianMs * exponential(sigma * normal(first, second)) }
 }
 
 /** A latency that at most one datagram in twenty exceeds. */
@@ -81,37 +72,23 @@ export function cosineOfTurn(word: number): number {
   const quarters = Math.floor((turned + EIGHTH) / QUARTER)
   const angle = ((turned - quarters * QUARTER) / WORD_RANGE) * (2 * Math.PI)
   switch (quarters % 4) {
-    case 0:
-      return smallCosine(angle)
-    case 1:
-      return -smallSine(angle)
-    case 2:
-      return -smallCosine(angle)
-    default:
-      return smallSine(angle)
+    case 0: return smallCosine(angle)
+    case 1: return -smallSine(angle)
+    case 2: return -smallCosine(angle)
+    default: return smallSine(angle)
   }
 }
 
 function smallCosine(angle: number): number {
   const z = angle * angle
-  const tail =
-    4.16666666666666019037e-2 +
-    z *
-      (-1.38888888888741095749e-3 +
-        z *
-          (2.48015872894767294178e-5 +
-            z * (-2.75573143513906633035e-7 + z * (2.0875723212981748279e-9 + z * -1.13596475577881948265e-11))))
+  const tail = 4.16666666666666019037e-2 + z * (-1.38888888888741095749e-3 + z * (2.48015872894767294178e-5
+    + z * (-2.75573143513906633035e-7 + z * (2.08757232129817482790e-9 + z * -1.13596475577881948265e-11))))
   return 1 - (0.5 * z - z * z * tail)
 }
 
 function smallSine(angle: number): number {
   const z = angle * angle
-  const tail =
-    -1.66666666666666324348e-1 +
-    z *
-      (8.33333333332248946124e-3 +
-        z *
-          (-1.98412698298579493134e-4 +
-            z * (2.75573137070700676789e-6 + z * (-2.50507602534068634195e-8 + z * 1.58969099521155010221e-10))))
+  const tail = -1.66666666666666324348e-1 + z * (8.33333333332248946124e-3 + z * (-1.98412698298579493134e-4
+    + z * (2.75573137070700676789e-6 + z * (-2.50507602534068634195e-8 + z * 1.58969099521155010221e-10))))
   return angle + angle * z * tail
 }

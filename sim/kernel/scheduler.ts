@@ -184,8 +184,7 @@ export class Scheduler {
 
   /** Moves time forward without running anything. Throws if a task is due before then. */
   advanceTo(ms: number): void {
-    if (!(ms >= this.#nowMs && ms <= this.nextMs))
-      throw new RangeError(`cannot advance from ${this.#nowMs} ms to ${ms} ms`)
+    if (!(ms >= this.#nowMs && ms <= this.nextMs)) throw new RangeError(`cannot advance from ${this.#nowMs} ms to ${ms} ms`)
     this.#nowMs = ms
   }
 
@@ -223,8 +222,7 @@ export class Scheduler {
     for (;;) {
       let below = 2 * place + 1
       if (below >= size) break
-      if (below + 1 < size && this.#isAfter(below, this.#dueMs[below + 1] as number, this.#order[below + 1] as number))
-        below++
+      if (below + 1 < size && this.#isAfter(below, this.#dueMs[below + 1] as number, this.#order[below + 1] as number)) below++
       if (this.#isAfter(below, dueMs, order)) break
       this.#move(below, place)
       place = below

@@ -54,21 +54,11 @@ const OWN = 6
 const SERVICE = 7
 
 const FATES = {
-  delivered: 1,
-  lost: 2,
-  cut: 3,
-  refused: 4,
-  unanswered: 5,
-  overflowed: 6,
-  oversized: 7,
-  dropped: 8,
+  delivered: 1, lost: 2, cut: 3, refused: 4, unanswered: 5, overflowed: 6, oversized: 7, dropped: 8,
 } as const satisfies Record<Fate, number>
 /** Added to a fate: the changed bytes follow. */
 const CHANGED = 0x100
-const MEMBERSHIP_KINDS = { join: 1, leave: 2, update: 3, suspect: 4, recover: 5, message: 6 } as const satisfies Record<
-  EmittedKind,
-  number
->
+const MEMBERSHIP_KINDS = { join: 1, leave: 2, update: 3, suspect: 4, recover: 5, message: 6 } as const satisfies Record<EmittedKind, number>
 const OWN_KINDS = { warning: 1, close: 2 } as const satisfies Record<OwnKind, number>
 
 /** Called with a line of text for each thing that happens. */
@@ -85,31 +75,18 @@ export class Trace {
   /** Calls `tell` with a line for each thing that happens from now on. `hostName` gives the name of the host with a number. */
   watch(tell: LineHandler, hostName: (number: number) => string): void {
     const before = this.#tell
-    this.#tell =
-      before === undefined
-        ? tell
-        : (line) => {
-            before(line)
-            tell(line)
-          }
+    this.#tell = before === undefined ? tell : (line) => {
+      before(line)
+      tell(line)
+    }
     this.#hostName = hostName
   }
 
   /** `number` counts the datagrams sent. `from` and `to` are numbers of hosts; `to` is -1 if no host has the address. */
-  sent(
-    atMs: number,
-    number: number,
-    from: number,
-    fromPort: number,
-    to: number,
-    toPort: number,
-    bytes: Uint8Array,
-  ): void {
+  sent(atMs: number, number: number, from: number, fromPort: number, to: number, toPort: number, bytes: Uint8Array): void {
     if (this.#tell !== undefined) {
       const [sender, receiver] = [this.#hostName(from), this.#hostName(to)]
-      this.#tell(
-        `${atMs} ms: ${sender}:${portText(fromPort)} -> ${receiver}:${portText(toPort)} packet ${number}, ${bytes.length} bytes ${bytesHash(bytes)}`,
-      )
+      this.#tell(`${atMs} ms: ${sender}:${portText(fromPort)} -> ${receiver}:${portText(toPort)} packet ${number}, ${bytes.length} bytes ${bytesHash(bytes)}`)
     }
     this.#word(SENT)
     this.#number(atMs)
@@ -123,9 +100,7 @@ export class Trace {
   /** The fate of the datagram with this number. `changed` are its bytes if they differ from those sent. */
   ended(atMs: number, number: number, fate: Fate, changed: Uint8Array | undefined): void {
     if (this.#tell !== undefined) {
-      this.#tell(
-        `${atMs} ms: packet ${number} ${fate}${changed === undefined ? '' : `, changed to ${bytesHash(changed)}`}`,
-      )
+      this.#tell(`${atMs} ms: packet ${number} ${fate}${changed === undefined ? '' : `, changed to ${bytesHash(changed)}`}`)
     }
     this.#word(ENDED)
     this.#number(atMs)
@@ -170,9 +145,7 @@ export class Trace {
   /** What the service of this host does that neither datagrams nor events show, in words and with the bytes that it is about. */
   service(atMs: number, host: number, words: string, bytes: Uint8Array | undefined): void {
     if (this.#tell !== undefined) {
-      this.#tell(
-        `${atMs} ms: ${this.#hostName(host)} ${escaped(words)}${bytes === undefined ? '' : `, ${bytes.length} bytes ${bytesHash(bytes)}`}`,
-      )
+      this.#tell(`${atMs} ms: ${this.#hostName(host)} ${escaped(words)}${bytes === undefined ? '' : `, ${bytes.length} bytes ${bytesHash(bytes)}`}`)
     }
     this.#word(SERVICE)
     this.#number(atMs)
@@ -218,8 +191,7 @@ export class Trace {
     let first = this.#first
     let second = this.#second
     for (let index = 0; index < whole; index += 4) {
-      const word =
-        at(bytes, index) | (at(bytes, index + 1) << 8) | (at(bytes, index + 2) << 16) | (at(bytes, index + 3) << 24)
+      const word = at(bytes, index) | (at(bytes, index + 1) << 8) | (at(bytes, index + 2) << 16) | (at(bytes, index + 3) << 24)
       first = firstLane(first, word)
       second = secondLane(second, word)
     }

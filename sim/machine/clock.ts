@@ -101,9 +101,7 @@ export class MachineClock {
   /** The virtual time at which `afterMs` milliseconds will have passed on this machine. */
   dueMs(afterMs: number): number {
     const { nowMs } = this.#scheduler
-    return this.#isTrue || afterMs <= 0
-      ? nowMs + Math.max(0, afterMs)
-      : this.runsFromMs + afterMs / this.#rate + ROUNDING_MS
+    return this.#isTrue || afterMs <= 0 ? nowMs + Math.max(0, afterMs) : this.runsFromMs + afterMs / this.#rate + ROUNDING_MS
   }
 
   #rebase(): void {
@@ -157,8 +155,5 @@ export function setClock(clock: MachineClock, { upForMs = 0, aheadMs = 0, perMil
 
 function checked(what: string, unit: string, value: number, least: number, most: number): number {
   if (typeof value === 'number' && value >= least && value <= most) return value
-  throw new SimulationError(
-    'SIMULATION_OPTIONS',
-    `${what} must be from ${least} to ${most} ${unit}, not ${printed(value)}`,
-  )
+  throw new SimulationError('SIMULATION_OPTIONS', `${what} must be from ${least} to ${most} ${unit}, not ${printed(value)}`)
 }

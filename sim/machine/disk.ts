@@ -17,17 +17,7 @@ import { pickFrom } from './file.ts'
 import { DiskDirectory, type DiskEntry, DiskFile, DiskLink, pathIn, type Place, tracedPathIn } from './inodes.ts'
 
 /** What the system refuses, by the code of its error. */
-export type DiskErrorCode =
-  | 'EEXIST'
-  | 'EINVAL'
-  | 'EISDIR'
-  | 'ELOOP'
-  | 'ENAMETOOLONG'
-  | 'ENOENT'
-  | 'ENOSPC'
-  | 'ENOTDIR'
-  | 'ENOTEMPTY'
-  | 'EPERM'
+export type DiskErrorCode = 'EEXIST' | 'EINVAL' | 'EISDIR' | 'ELOOP' | 'ENAMETOOLONG' | 'ENOENT' | 'ENOSPC' | 'ENOTDIR' | 'ENOTEMPTY' | 'EPERM'
 
 export class DiskError extends Error {
   readonly code: DiskErrorCode
@@ -120,25 +110,16 @@ export class Disk {
    * until then nothing is sure.
    */
   drawCall(isSync: boolean): { readonly tookMs: number; readonly isDoneFirst: boolean } {
-    const {
-      random,
-      faults,
-      scheduler: { nowMs },
-    } = this.#world
+    const { random, faults, scheduler: { nowMs } } = this.#world
     const [first, second] = [random.uint32(), random.uint32()]
-    if (!isSync)
-      return { tookMs: uniformMs(CALL_MS[0], CALL_MS[1] - CALL_MS[0], first), isDoneFirst: (second & 1) === 0 }
+    if (!isSync) return { tookMs: uniformMs(CALL_MS[0], CALL_MS[1] - CALL_MS[0], first), isDoneFirst: (second & 1) === 0 }
     if (this.#isSlow) faults.note('slow-disk', nowMs)
     return { tookMs: (SYNC.drawn?.(first, second) ?? 0) + (this.#isSlow ? this.#slowerByMs : 0), isDoneFirst: false }
   }
 
   /** Until when a process stands still that makes a sync and lets nothing else go on meanwhile. One sync comes after the other. */
   standstillMs(): number {
-    const {
-      faults,
-      name,
-      scheduler: { nowMs },
-    } = this.#world
+    const { faults, name, scheduler: { nowMs } } = this.#world
     if (!this.#isSlow) return nowMs
     this.#awaitedUntilMs = Math.max(this.#awaitedUntilMs, nowMs) + this.#slowerByMs
     faults.note('slow-disk', nowMs, name, this.#awaitedUntilMs)
@@ -176,9 +157,7 @@ export class Disk {
   }
 
   symlink(target: string, path: DiskPath): void {
-    this.#rename('create', [
-      { ...this.#freePlace(path), to: new DiskLink(this.#inodes++, target, this.#world.wallClock()) },
-    ])
+    this.#rename('create', [{ ...this.#freePlace(path), to: new DiskLink(this.#inodes++, target, this.#world.wallClock()) }])
   }
 
   unlink(path: DiskPath): void {
@@ -206,10 +185,7 @@ export class Disk {
       if (replaced !== undefined && !(replaced instanceof DiskDirectory)) refuse('ENOTDIR')
       if (replaced !== undefined && replaced.names().length > 0) refuse('ENOTEMPTY')
     } else if (replaced instanceof DiskDirectory) refuse('EISDIR')
-    this.#rename('rename', [
-      { ...old, to: undefined },
-      { ...place, to: moved },
-    ])
+    this.#rename('rename', [{ ...old, to: undefined }, { ...place, to: moved }])
   }
 
   /**
@@ -240,14 +216,11 @@ export class Disk {
     if (synced instanceof DiskFile) return synced.contents.synced(upTo)
     const directories = new Set<DiskEntry>([synced])
     // Backwards: what has moved here from elsewhere takes with it what was done there before.
-    this.#names = this.#names
-      .toReversed()
-      .filter(({ number, names }) => {
-        const isSynced = number <= upTo && names.some(({ directory }) => directories.has(directory))
-        if (isSynced) for (const { directory } of names) directories.add(directory)
-        return !isSynced
-      })
-      .reverse()
+    this.#names = this.#names.toReversed().filter(({ number, names }) => {
+      const isSynced = number <= upTo && names.some(({ directory }) => directories.has(directory))
+      if (isSynced) for (const { directory } of names) directories.add(directory)
+      return !isSynced
+    }).reverse()
   }
 
   /** The power is cut, and no process runs any more. Returns what is lost with it, in the order in which it was done. */
@@ -266,31 +239,23 @@ export class Disk {
       if (what !== undefined) lost.push({ atMs: entry.writtenAtMs, what, unsynced: entry.path })
     }
     const known = new Set<string>()
-    return lost
-      .sort((one, other) => one.atMs - other.atMs)
-      .filter(({ what }) => !known.has(what) && known.add(what))
-      .map(({ atMs, what, unsynced }) => ({ atMs, what, unsynced }))
+    return lost.sort((one, other) => one.atMs - other.atMs).filter(({ what }) => !known.has(what) && known.add(what)).map(({ atMs, what, unsynced }) => ({ atMs, what, unsynced }))
   }
 
   #loseNames(): readonly Loss[] {
     const { random } = this.#world
     /** By directory, the changes of its names. */
     const changes = new Map<DiskDirectory, number[]>()
-    for (const { number, names } of this.#names)
-      for (const { directory } of names) changes.set(directory, [...(changes.get(directory) ?? []), number])
+    for (const { number, names } of this.#names) for (const { directory } of names) changes.set(directory, [...(changes.get(directory) ?? []), number])
     /** By directory, the first change that is lost, and with it all later ones. */
     const lostFrom = new Map<DiskDirectory, number>()
-    for (const [directory, numbers] of changes)
-      lostFrom.set(directory, numbers[pickFrom(random)(numbers.length + 1)] ?? Infinity)
+    for (const [directory, numbers] of changes) lostFrom.set(directory, numbers[pickFrom(random)(numbers.length + 1)] ?? Infinity)
     const lost = this.#names.filter(({ number, names }) => {
       const isLost = names.some(({ directory }) => number >= (lostFrom.get(directory) ?? Infinity))
-      if (isLost)
-        for (const { directory } of names)
-          lostFrom.set(directory, Math.min(number, lostFrom.get(directory) ?? Infinity))
+      if (isLost) for (const { directory } of names) lostFrom.set(directory, Math.min(number, lostFrom.get(directory) ?? Infinity))
       return isLost
     })
-    for (const { names } of lost.toReversed())
-      for (const { directory, name, before } of names.toReversed()) directory.set(name, before)
+    for (const { names } of lost.toReversed()) for (const { directory, name, before } of names.toReversed()) directory.set(name, before)
     this.#names = []
     return lost
   }
@@ -315,10 +280,7 @@ export class Disk {
   }
 
   /** These names lead elsewhere from now on, all together. */
-  #rename(
-    how: 'create' | 'delete' | 'rename',
-    changed: readonly (Place & { readonly to: DiskEntry | undefined })[],
-  ): void {
+  #rename(how: 'create' | 'delete' | 'rename', changed: readonly (Place & { readonly to: DiskEntry | undefined })[]): void {
     const paths = changed.map(pathIn)
     const way = paths.join(' to ')
     this.#world.changed(`${how}s ${changed.map(tracedPathIn).join(' to ')}`)
@@ -330,13 +292,7 @@ export class Disk {
     })
     this.#touched = paths.at(-1) ?? ''
     const { directory } = changed.at(-1) as Place
-    this.#names.push({
-      number: ++this.#changes,
-      names,
-      atMs: this.#world.scheduler.nowMs,
-      what: `${how} ${way}`,
-      unsynced: directory.path,
-    })
+    this.#names.push({ number: ++this.#changes, names, atMs: this.#world.scheduler.nowMs, what: `${how} ${way}`, unsynced: directory.path })
     if (this.#names.length > MOST_NAME_CHANGES) this.#names.shift()
   }
 
@@ -369,9 +325,7 @@ export class Disk {
 function lostFrom(path: string, before: Uint8Array, left: Uint8Array): string | undefined {
   const from = before.findIndex((byte, index) => left[index] !== byte)
   if (from === -1) return left.length === before.length ? undefined : `truncate ${path} to ${before.length} bytes`
-  return from === left.length
-    ? `write the last ${before.length - from} bytes of ${path}`
-    : `write to ${path} from byte ${from} on`
+  return from === left.length ? `write the last ${before.length - from} bytes of ${path}` : `write to ${path} from byte ${from} on`
 }
 
 function entryOf(directory: DiskEntry, name: string): DiskEntry | undefined {

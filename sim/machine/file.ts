@@ -35,8 +35,7 @@ class Former<State> {
 
   /** What all changes up to this one have made is on the disk. */
   synced(upTo: number): void {
-    if (this.#states.some(({ replacedBy }) => replacedBy <= upTo))
-      this.#states = this.#states.filter(({ replacedBy }) => replacedBy > upTo)
+    if (this.#states.some(({ replacedBy }) => replacedBy <= upTo)) this.#states = this.#states.filter(({ replacedBy }) => replacedBy > upTo)
   }
 
   changed(change: (state: State) => State): Former<State> {
@@ -105,11 +104,7 @@ class Contents {
     const shorter = new Contents(this.#bytes.slice(0, size))
     for (const [sector, former] of this.#sectors) {
       const length = Math.min(SECTOR_BYTES, size - sector * SECTOR_BYTES)
-      if (length > 0)
-        shorter.#sectors.set(
-          sector,
-          former.changed((bytes) => bytes.slice(0, length)),
-        )
+      if (length > 0) shorter.#sectors.set(sector, former.changed((bytes) => bytes.slice(0, length)))
     }
     return shorter
   }

@@ -30,12 +30,7 @@ export class Load {
   readonly #drawn: ((first: number, second: number) => number) | undefined
 
   /** From now on until then. */
-  constructor(
-    scheduler: Scheduler,
-    untilMs: number,
-    { lateMs = USUAL_LATE_MS, datagramMs = USUAL_DATAGRAM_MS }: LoadOptions,
-    random: Random,
-  ) {
+  constructor(scheduler: Scheduler, untilMs: number, { lateMs = USUAL_LATE_MS, datagramMs = USUAL_DATAGRAM_MS }: LoadOptions, random: Random) {
     this.#scheduler = scheduler
     this.#untilMs = untilMs
     this.#random = random

@@ -16,15 +16,7 @@ import { happens, type Latency, latencyOf, uniformMs } from '../kernel/latency.t
 import { HEADERS_BYTES, type LinkOptions, type LinkSettings } from './link-options.ts'
 
 /** What words are drawn for. Loss and latency have those of purpose 0. A number must never get another meaning. */
-const PURPOSE = {
-  duplicationAndReordering: 1,
-  copyAndCorruption: 2,
-  burst: 3,
-  spikeAndShape: 4,
-  copyShape: 5,
-  corruption: 6,
-  slowPair: 64,
-} as const
+const PURPOSE = { duplicationAndReordering: 1, copyAndCorruption: 2, burst: 3, spikeAndShape: 4, copyShape: 5, corruption: 6, slowPair: 64 } as const
 
 /** At most this many bytes of a datagram are changed. */
 const CHANGED_AT_MOST = 4
@@ -36,12 +28,7 @@ type LinkEnd = 'lost' | 'overflowed' | 'oversized'
 export function isFaulty(settings: LinkSettings): boolean {
   const { latencyMs, bursts, duplication, reordering, corruption, spikes, slowPairs, bytesPerSecond, mtu } = settings
   const isShaped = typeof latencyMs === 'object' && 'distribution' in latencyMs
-  return (
-    isShaped ||
-    [bursts, duplication, reordering, corruption, spikes, slowPairs, bytesPerSecond, mtu].some(
-      (fault) => fault !== undefined,
-    )
-  )
+  return isShaped || [bursts, duplication, reordering, corruption, spikes, slowPairs, bytesPerSecond, mtu].some((fault) => fault !== undefined)
 }
 
 export class FaultyLink {
@@ -69,10 +56,8 @@ export class FaultyLink {
     this.#key = { ...key }
     this.#latency = latencyOf(settings.latencyMs)
     this.#burst = settings.bursts === undefined ? undefined : new Burst(settings.bursts)
-    this.#queue =
-      settings.bytesPerSecond === undefined ? undefined : new Bottleneck(settings.bytesPerSecond, settings.queueBytes)
-    this.#isSlow =
-      settings.slowPairs !== undefined && happens(settings.slowPairs.share, this.#draw(PURPOSE.slowPair, 0).first)
+    this.#queue = settings.bytesPerSecond === undefined ? undefined : new Bottleneck(settings.bytesPerSecond, settings.queueBytes)
+    this.#isSlow = settings.slowPairs !== undefined && happens(settings.slowPairs.share, this.#draw(PURPOSE.slowPair, 0).first)
   }
 
   /** Decides about the datagram with this number on the link, given the words drawn for its loss and its latency. */
@@ -140,8 +125,7 @@ export class FaultyLink {
   /** The latency without the queue, spikes and reordering. */
   #travelMs(word: number, shape: number): number {
     const { leastMs, spreadMs, drawn } = this.#latency
-    const ms =
-      drawn === undefined ? uniformMs(leastMs, spreadMs, word) : drawn(word, this.#draw(shape, this.#number).first)
+    const ms = drawn === undefined ? uniformMs(leastMs, spreadMs, word) : drawn(word, this.#draw(shape, this.#number).first)
     if (!this.#isSlow) return ms
     const { factor = 1, addMs = 0 } = this.settings.slowPairs ?? {}
     return ms * factor + addMs

@@ -1,19 +1,6 @@
 /** The options of links: what each means, and which values it may have. */
 import {
-  arrayOf,
-  type Check,
-  type Field,
-  type Fields,
-  isObject,
-  number,
-  objectOf,
-  oneOf,
-  optional,
-  problem,
-  problemList,
-  problemsOf,
-  required,
-  single,
+  arrayOf, type Check, type Field, type Fields, isObject, number, objectOf, oneOf, optional, problem, problemList, problemsOf, required, single,
 } from '../../src/checks.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { optionsOf } from '../kernel/options.ts'
@@ -46,9 +33,7 @@ export interface LinkOptions {
    * This share of the directed pairs of hosts is slow for the whole run; which ones is drawn from the seed and the two names.
    * Their latency is multiplied by `factor` (default: 1), then `addMs` (default: 0) is added. Default: no pair is slow.
    */
-  readonly slowPairs?:
-    | { readonly share: number; readonly factor?: number | undefined; readonly addMs?: number | undefined }
-    | undefined
+  readonly slowPairs?: { readonly share: number; readonly factor?: number | undefined; readonly addMs?: number | undefined } | undefined
   /** How many bytes each directed link carries per second. What comes faster waits in a queue. Default: unlimited. */
   readonly bytesPerSecond?: number | undefined
   /** The size of that queue. A packet that does not fit is dropped, unless the link is idle. Default: 65,536. */
@@ -85,23 +70,15 @@ function rising(fields: Fields, other: string): Check {
 }
 
 function atLeast(leastMs: number): Check {
-  return single((value) =>
-    (value as number) >= leastMs ? undefined : `must be at least the shortest time, ${leastMs}`,
-  )
+  return single((value) => ((value as number) >= leastMs ? undefined : `must be at least the shortest time, ${leastMs}`))
 }
 
 /** Key: distribution. */
 export const DISTRIBUTIONS: Readonly<Record<string, Check>> = {
   exponential: rising({ distribution: required(() => {}), leastMs: required(ms), meanMs: required(ms) }, 'meanMs'),
-  'log-normal': rising(
-    {
-      distribution: required(() => {}),
-      leastMs: optional(ms),
-      medianMs: required(ms),
-      sigma: required(number({ whole: false, atLeast: 0, atMost: 5 })),
-    },
-    'medianMs',
-  ),
+  'log-normal': rising({
+    distribution: required(() => {}), leastMs: optional(ms), medianMs: required(ms), sigma: required(number({ whole: false, atLeast: 0, atMost: 5 })),
+  }, 'medianMs'),
 }
 
 const latency: Check = (value, path, problems) => {
@@ -120,8 +97,7 @@ const latency: Check = (value, path, problems) => {
 const slowPairs: Check = (value, path, problems) => {
   const factor = number({ whole: false, atLeast: 1, atMost: 1_000_000 })
   objectOf({ share: required(chance), factor: optional(factor), addMs: optional(ms) })(value, path, problems)
-  if (isObject(value) && value['factor'] === undefined && value['addMs'] === undefined)
-    problems.push(problem(path, 'needs a factor or addMs', value))
+  if (isObject(value) && value['factor'] === undefined && value['addMs'] === undefined) problems.push(problem(path, 'needs a factor or addMs', value))
 }
 
 const FIELDS: Readonly<Record<keyof LinkOptions, Field>> = {
@@ -141,20 +117,13 @@ const FIELDS: Readonly<Record<keyof LinkOptions, Field>> = {
 export const linkCheck: Check = (value, path, problems) => {
   optionsOf(FIELDS)(value, path, problems)
   if (!isObject(value) || value['queueBytes'] === undefined || value['bytesPerSecond'] !== undefined) return
-  problems.push(
-    problem(
-      path === '' ? 'queueBytes' : `${path}.queueBytes`,
-      'has no effect without bytesPerSecond',
-      value['queueBytes'],
-    ),
-  )
+  problems.push(problem(path === '' ? 'queueBytes' : `${path}.queueBytes`, 'has no effect without bytesPerSecond', value['queueBytes']))
 }
 
 /** The options given, on top of `otherwise`. Throws a {@link SimulationError} that lists all problems. */
 export function linkSettings(options: LinkOptions, otherwise: LinkSettings = DEFAULTS): LinkSettings {
   const problems = problemsOf(options, linkCheck)
-  if (problems.length > 0)
-    throw new SimulationError('SIMULATION_OPTIONS', problemList('the options of the link have', problems))
+  if (problems.length > 0) throw new SimulationError('SIMULATION_OPTIONS', problemList('the options of the link have', problems))
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   return { ...otherwise, ...Object.fromEntries(given) }
 }

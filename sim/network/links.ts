@@ -121,14 +121,7 @@ export class Links {
     return this.#passage
   }
 
-  #drawMore(
-    outgoing: OutgoingLinks,
-    to: number,
-    { settings }: LinkBehaviour,
-    number: number,
-    length: number,
-    nowMs: number,
-  ): Readonly<Passage> {
+  #drawMore(outgoing: OutgoingLinks, to: number, { settings }: LinkBehaviour, number: number, length: number, nowMs: number): Readonly<Passage> {
     outgoing.faulty ??= new Map()
     let faulty = outgoing.faulty.get(to)
     // A link whose settings have changed starts without memory.

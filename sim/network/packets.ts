@@ -38,10 +38,7 @@ export function checkedVerdict(verdict: unknown): PacketVerdict {
   if (verdict === undefined || verdict === 'pass' || verdict === 'drop' || verdict === 'hold') return verdict
   const delayMs = typeof verdict === 'object' && verdict !== null && 'delayMs' in verdict ? verdict.delayMs : undefined
   if (typeof delayMs === 'number' && delayMs >= 0 && delayMs < Infinity) return { delayMs }
-  throw new SimulationError(
-    'SIMULATION_OPTIONS',
-    `a packet handler must return 'pass', 'drop', 'hold' or { delayMs }, not ${JSON.stringify(verdict)}`,
-  )
+  throw new SimulationError('SIMULATION_OPTIONS', `a packet handler must return 'pass', 'drop', 'hold' or { delayMs }, not ${JSON.stringify(verdict)}`)
 }
 
 export function simulatedPacket(number: number, from: string, to: string, bytes: Uint8Array): SimulatedPacket {
@@ -82,7 +79,5 @@ for (const kind of KINDS.names) KIND_BY_NUMBER[KINDS.numberOf(kind)] = kind as M
  * the library's magic, 0xc152, such as the message of a service.
  */
 export function packetKind(bytes: Uint8Array): MessageKind | undefined {
-  return bytes.length >= SEALED_HEADER_BYTES && bytes[0] === 0xc1 && bytes[1] === 0x52
-    ? KIND_BY_NUMBER[kindAt(bytes)]
-    : undefined
+  return bytes.length >= SEALED_HEADER_BYTES && bytes[0] === 0xc1 && bytes[1] === 0x52 ? KIND_BY_NUMBER[kindAt(bytes)] : undefined
 }

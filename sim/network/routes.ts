@@ -3,7 +3,9 @@
  * only who is on a network reaches the addresses there, and a socket on a wildcard sends from the machine's address on the network
  * that leads to the receiver.
  */
-import { arrayOf, type Check, isObject, number, objectOf, problem, required, single } from '../../src/checks.ts'
+import {
+  arrayOf, type Check, isObject, number, objectOf, problem, required, single,
+} from '../../src/checks.ts'
 import { isHost } from '../../src/wire/fields.ts'
 import { isIpv6, isWildcard } from '../machine/bound.ts'
 import { type Machine, type OwnAddress, SHARED_NETWORK } from '../machine/machine.ts'
@@ -21,9 +23,7 @@ export const addressCheck: Check = single((value) => {
 
 const hostAddress: Check = (value, path, problems) => {
   if (!isObject(value)) return addressCheck(value, path, problems)
-  const network = single((name) =>
-    typeof name === 'string' && name !== '' ? undefined : 'must be the name of a network',
-  )
+  const network = single((name) => (typeof name === 'string' && name !== '' ? undefined : 'must be the name of a network'))
   objectOf({ address: required(addressCheck), network: required(network) })(value, path, problems)
 }
 
@@ -33,8 +33,7 @@ const port = number({ whole: true, atLeast: 1, atMost: 65_535 })
 
 /** Key: port of a router. */
 export const portsCheck: Check = (value, path, problems) => {
-  if (!isObject(value))
-    return void problems.push(problem(path, 'must be an object with ports of the host by port of the router', value))
+  if (!isObject(value)) return void problems.push(problem(path, 'must be an object with ports of the host by port of the router', value))
   for (const [outer, inner] of Object.entries(value)) {
     port(Number(outer), `${path} has a key that`, problems)
     port(inner, `${path}.${outer}`, problems)
@@ -78,8 +77,7 @@ export class Routes {
 
   /** An address for a stranger that nobody has; undefined if there is none left. */
   freeAddress(): string | undefined {
-    for (let last = 1; last <= MOST_STRANGERS; last++)
-      if (!this.#shared.has(STRANGERS_NETWORK + last)) return STRANGERS_NETWORK + last
+    for (let last = 1; last <= MOST_STRANGERS; last++) if (!this.#shared.has(STRANGERS_NETWORK + last)) return STRANGERS_NETWORK + last
     return undefined
   }
 
@@ -115,9 +113,7 @@ export class Routes {
     this.#release(machine)
     const before = homeOf(machine.router)
     machine.router = router
-    machine.readdress(
-      machine.configured.map((own) => (own.network === before ? { ...own, network: homeOf(router) } : own)),
-    )
+    machine.readdress(machine.configured.map((own) => (own.network === before ? { ...own, network: homeOf(router) } : own)))
     this.#translation.lead(router ?? '', router === undefined ? {} : ports, machine)
     this.#take(machine)
     if (router !== undefined) this.#hold(router, machine)
@@ -143,9 +139,7 @@ export class Routes {
   /** The machines that this machine may reach at an address, at some port at least. Several are behind a balancer or a router. */
   at(from: Machine, address: string): readonly Machine[] {
     if (from.has(address)) return [from]
-    const networks = new Set(
-      from.addresses.filter(({ host }) => isIpv6(host) === isIpv6(address)).map(({ network }) => network),
-    )
+    const networks = new Set(from.addresses.filter(({ host }) => isIpv6(host) === isIpv6(address)).map(({ network }) => network))
     if (from.router !== undefined && networks.size > 0 && !isIpv6(address)) networks.add(SHARED_NETWORK)
     for (const network of networks) {
       const holder = this.#on(network).get(address)
@@ -176,9 +170,7 @@ export class Routes {
       if (route !== undefined) return route
     }
     if (from.router === undefined || from.addresses.length === 0 || isIpv6(to.host)) return undefined
-    const seen =
-      this.#translation.outerOf(from, bound.port, to, nowMs) ??
-      this.#translation.masquerade(from, bound.port, to, from.router, nowMs)
+    const seen = this.#translation.outerOf(from, bound.port, to, nowMs) ?? this.#translation.masquerade(from, bound.port, to, from.router, nowMs)
     return this.#across(SHARED_NETWORK, from, seen, to, nowMs)
   }
 
@@ -193,20 +185,13 @@ export class Routes {
     }
     if (isLoopback(bound)) return LOOPBACK
     // A socket on a wildcard follows the default route.
-    return (
-      matching.find(({ host, network }) => (isWildcard(bound) ? network === homeOf(from.router) : host === bound)) ??
-      matching[0]
-    )
+    return matching.find(({ host, network }) => (isWildcard(bound) ? network === homeOf(from.router) : host === bound)) ?? matching[0]
   }
 
   /** The way of each copy of a broadcast, including the sender's own. It crosses no router. */
   findBroadcast(from: Machine, via: OwnAddress, bound: Address, to: Address): readonly Route[] {
     const source = sourceOf(bound, via.host)
-    const routeTo = (machine: Machine, host: string): Route => ({
-      to: machine,
-      source,
-      destination: { host, port: to.port },
-    })
+    const routeTo = (machine: Machine, host: string): Route => ({ to: machine, source, destination: { host, port: to.port } })
     if (via === LOOPBACK) return [routeTo(from, via.host)]
     const routes = new Map<Machine, Route>()
     for (const [host, machine] of this.#on(via.network)) {
@@ -231,9 +216,7 @@ export class Routes {
       return { to: machine, source: this.#translation.outerOf(from, source.port, to, nowMs) ?? source, destination: to }
     }
     const inner = network === SHARED_NETWORK ? this.#translation.inner(source, to, nowMs) : undefined
-    return inner === undefined
-      ? undefined
-      : { to: inner.machine, source, destination: { host: inner.machine.address, port: inner.port } }
+    return inner === undefined ? undefined : { to: inner.machine, source, destination: { host: inner.machine.address, port: inner.port } }
   }
 
   #on(network: string): Map<string, Machine> {
@@ -247,8 +230,7 @@ export class Routes {
   }
 
   #release(machine: Machine): void {
-    for (const { host, network } of machine.configured)
-      if (this.#on(network).get(host) === machine) this.#on(network).delete(host)
+    for (const { host, network } of machine.configured) if (this.#on(network).get(host) === machine) this.#on(network).delete(host)
   }
 
   #lose(machine: Machine, lost: readonly OwnAddress[]): void {
@@ -256,16 +238,10 @@ export class Routes {
     if (machine.number < 0) return
     this.#remember(machine)
     this.#release(machine)
-    const isLost = (own: OwnAddress): boolean =>
-      lost.some(({ host, network }) => host === own.host && network === own.network)
+    const isLost = (own: OwnAddress): boolean => lost.some(({ host, network }) => host === own.host && network === own.network)
     const kept = machine.configured.filter((own) => !isLost(own))
-    const isLast = (own: OwnAddress): boolean =>
-      !kept.some(({ host, network }) => network === own.network && isIpv6(host) === isIpv6(own.host))
-    machine.readdress(
-      machine.configured.flatMap((own) =>
-        !isLost(own) ? [own] : isLast(own) ? [{ ...own, host: this.#freeAddress(machine, own) }] : [],
-      ),
-    )
+    const isLast = (own: OwnAddress): boolean => !kept.some(({ host, network }) => network === own.network && isIpv6(host) === isIpv6(own.host))
+    machine.readdress(machine.configured.flatMap((own) => (!isLost(own) ? [own] : isLast(own) ? [{ ...own, host: this.#freeAddress(machine, own) }] : [])))
     this.#take(machine)
   }
 

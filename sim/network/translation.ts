@@ -54,8 +54,7 @@ export class Translation {
   lead(router: string, ports: Readonly<Record<string, number>>, machine: Machine): void {
     for (const [key, inner] of this.#ports) if (inner.machine === machine) this.#ports.delete(key)
     for (const [port, inner] of Object.entries(ports)) {
-      for (const first of [0, TCP_PORTS])
-        this.#ports.set(addressText({ host: router, port: first + Number(port) }), { machine, port: first + inner })
+      for (const first of [0, TCP_PORTS]) this.#ports.set(addressText({ host: router, port: first + Number(port) }), { machine, port: first + inner })
     }
     this.#forget((flow) => flow.machine === machine)
   }
@@ -115,8 +114,7 @@ export class Translation {
   }
 
   #forget(test: (flow: Flow) => boolean): void {
-    for (const flows of [this.#inwards, this.#outwards])
-      for (const [key, flow] of flows) if (test(flow)) flows.delete(key)
+    for (const flows of [this.#inwards, this.#outwards]) for (const [key, flow] of flows) if (test(flow)) flows.delete(key)
   }
 }
 

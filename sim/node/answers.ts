@@ -49,10 +49,7 @@ export class SimulatedNode {
   refuseOthers(what: string): void {
     const present = presentNode()
     if (present === undefined || present === this) return
-    present.host.refuse(
-      `${what} of ${this.name}${present.name === this.name ? ' from before it was restarted' : ''}, which a module keeps for all hosts`,
-      'open it in the service factory, or use the program option, which gives each process its own modules',
-    )
+    present.host.refuse(`${what} of ${this.name}${present.name === this.name ? ' from before it was restarted' : ''}, which a module keeps for all hosts`, 'open it in the service factory, or use the program option, which gives each process its own modules')
   }
 
   /** The monotonic clock. */
@@ -93,18 +90,12 @@ export class SimulatedNode {
   /** Calls back at the present time, after everything that is already due then. */
   soon(then: () => void): Timer {
     this.#count()
-    if (++this.#immediates > MOST_IMMEDIATES)
-      this.host.stuck(
-        `has scheduled ${MOST_IMMEDIATES} immediate callbacks while no virtual time passed: wait with a timer instead`,
-      )
+    if (++this.#immediates > MOST_IMMEDIATES) this.host.stuck(`has scheduled ${MOST_IMMEDIATES} immediate callbacks while no virtual time passed: wait with a timer instead`)
     const release = this.hold()
-    const timer = this.host.after(
-      0,
-      this.later(() => {
-        release()
-        then()
-      }),
-    )
+    const timer = this.host.after(0, this.later(() => {
+      release()
+      then()
+    }))
     return {
       cancel: () => {
         release()
@@ -118,10 +109,7 @@ export class SimulatedNode {
     const { nowMs } = this.host.process.scheduler
     if (nowMs !== this.#countedMs) this.#reads = this.#immediates = 0
     this.#countedMs = nowMs
-    if (++this.#reads > MOST_READS)
-      this.host.stuck(
-        `has read its clock ${MOST_READS} times while no virtual time passed: time passes only between events, so wait with a timer`,
-      )
+    if (++this.#reads > MOST_READS) this.host.stuck(`has read its clock ${MOST_READS} times while no virtual time passed: time passes only between events, so wait with a timer`)
   }
 }
 
@@ -134,46 +122,25 @@ export function presentNode(): SimulatedNode | undefined {
 type Callable = (...given: readonly unknown[]) => unknown
 
 /** What a simulated host does in place of a function: `original` is that function, already bound. */
-type Answer<Self, Given extends readonly unknown[]> = (
-  node: SimulatedNode,
-  given: Given,
-  self: Self,
-  original: (...given: Given) => unknown,
-) => unknown
+type Answer<Self, Given extends readonly unknown[]> = (node: SimulatedNode, given: Given, self: Self, original: (...given: Given) => unknown) => unknown
 
 /** On simulated hosts this function does what `virtual` does. */
-export function answer<Self, Given extends readonly unknown[]>(
-  holder: object,
-  name: string | symbol,
-  virtual: Answer<Self, Given>,
-): void {
+export function answer<Self, Given extends readonly unknown[]>(holder: object, name: string | symbol, virtual: Answer<Self, Given>): void {
   replace(holder, name, (original, self, given) => {
     const node = presentNode()
     if (node === undefined) return Reflect.apply(original, self, given)
-    return virtual(
-      node,
-      given as unknown as Given,
-      self as Self,
-      (...others) => Reflect.apply(original, self, others) as unknown,
-    )
+    return virtual(node, given as unknown as Given, self as Self, (...others) => Reflect.apply(original, self, others) as unknown)
   })
 }
 
 /** Replaces a function for everybody. The new one is a proxy, so it has all properties of the old one. */
-export function replace(
-  holder: object,
-  name: string | symbol,
-  by: (original: Callable, self: unknown, given: readonly unknown[]) => unknown,
-): void {
+export function replace(holder: object, name: string | symbol, by: (original: Callable, self: unknown, given: readonly unknown[]) => unknown): void {
   const original: unknown = Reflect.get(holder, name)
   // Not every version of Node has each.
   if (typeof original !== 'function') return
   // An inherited method is looked up at each call, since others may replace it later.
   const parent = Object.hasOwn(holder, name) ? undefined : (Object.getPrototypeOf(holder) as object)
-  const value = new Proxy(original as Callable, {
-    apply: (target, self, given) =>
-      by(parent === undefined ? target : (Reflect.get(parent, name) as Callable), self, given),
-  })
+  const value = new Proxy(original as Callable, { apply: (target, self, given) => by(parent === undefined ? target : (Reflect.get(parent, name) as Callable), self, given) })
   installPatch(holder, name, value)
 }
 
@@ -187,10 +154,6 @@ export function isPatch(value: object): boolean {
 /** Puts a replacement in the place of a value or a getter. Warns if the property cannot be changed. */
 export function installPatch(holder: object, name: string | symbol, value: object): void {
   patches.add(value)
-  const {
-    configurable = true,
-    enumerable = true,
-    writable = true,
-  } = Object.getOwnPropertyDescriptor(holder, name) ?? {}
+  const { configurable = true, enumerable = true, writable = true } = Object.getOwnPropertyDescriptor(holder, name) ?? {}
   if (!Reflect.defineProperty(holder, name, { configurable, enumerable, writable, value })) warnUnpatched(String(name))
 }

@@ -8,9 +8,7 @@ import { getSystemErrorMap } from 'node:util'
 import { SimulationError } from '../kernel/errors.ts'
 
 /** Number of each system error, by its code. */
-export const constants: ReadonlyMap<string, number> = new Map(
-  [...getSystemErrorMap()].map(([number, [code]]) => [code, number]),
-)
+export const constants: ReadonlyMap<string, number> = new Map([...getSystemErrorMap()].map(([number, [code]]) => [code, number]))
 
 /** A socket with what Node's own parts use of it. */
 export interface PrivateSocket extends net.Socket {
@@ -79,28 +77,15 @@ export function privateParts(): PrivateParts {
     ['http.Agent', http.Agent.prototype, ['getName']],
   ]
   for (const [where, holder, names] of methods) {
-    for (const name of names)
-      if (typeof Reflect.get(holder, name) !== 'function') missing.push(`${where}.prototype.${name}`)
+    for (const name of names) if (typeof Reflect.get(holder, name) !== 'function') missing.push(`${where}.prototype.${name}`)
   }
-  if (
-    !http
-      .createServer()
-      .listeners('listening')
-      .some(({ name }) => name === SLOW_REQUESTS)
-  )
-    missing.push(`the listener ${SLOW_REQUESTS} of http.Server`)
+  if (!http.createServer().listeners('listening').some(({ name }) => name === SLOW_REQUESTS)) missing.push(`the listener ${SLOW_REQUESTS} of http.Server`)
   if (!('_normalizeArgs' in net)) missing.push('net._normalizeArgs')
   if (missing.length === 0) return parts
   // These report a version of Node too.
   const runtime = ['Bun', 'Deno'].find((name) => name.toLowerCase() in process.versions)
   if (runtime !== undefined) {
-    throw new SimulationError(
-      'SIMULATION_NODE',
-      `rollcall/sim/node needs Node, because it replaces internals that ${runtime} lacks: run this program or test with node instead of ${runtime.toLowerCase()}`,
-    )
+    throw new SimulationError('SIMULATION_NODE', `rollcall/sim/node needs Node, because it replaces internals that ${runtime} lacks: run this program or test with node instead of ${runtime.toLowerCase()}`)
   }
-  throw new SimulationError(
-    'SIMULATION_NODE',
-    `rollcall/sim/node cannot work with Node ${process.version}, which lacks ${missing.join(', ')}`,
-  )
+  throw new SimulationError('SIMULATION_NODE', `rollcall/sim/node cannot work with Node ${process.version}, which lacks ${missing.join(', ')}`)
 }

@@ -48,8 +48,7 @@ export class Replays<S, M> {
     if (!steps.some((step) => step.do === 'replay')) return
     this.#strangers = [sim.stranger(), sim.stranger()]
     sim.on('join', (observer, { name, instance }) => {
-      if (Number.parseInt(instance, 16) < MOST_MADE_UP && this.#believed.length === 0)
-        this.#believed.push({ observer, name })
+      if (Number.parseInt(instance, 16) < MOST_MADE_UP && this.#believed.length === 0) this.#believed.push({ observer, name })
     })
     this.#tape = this.#strangers[0].record().onDatagram((datagram) => this.#hear(datagram))
   }
@@ -62,8 +61,7 @@ export class Replays<S, M> {
 
   /** Throws if it has achieved more than it may. */
   check(): void {
-    if (this.#strangers !== undefined)
-      checkStrangers(this.#sim, { believed: this.#believed, strangers: this.#strangers })
+    if (this.#strangers !== undefined) checkStrangers(this.#sim, { believed: this.#believed, strangers: this.#strangers })
   }
 
   #hear(heard: TapedDatagram): void {
@@ -74,9 +72,7 @@ export class Replays<S, M> {
     const addresses = [from, to, this.#any().from, ...this.#strangers.map(({ address }) => address)]
     const one = (): string => addresses[below(this.#random, addresses.length)] as string
     const receiver = this.#happens(AS_BEFORE) ? to : one()
-    this.#strangers[0].send(receiver, this.#happens(MADE_UP) ? this.#madeUp(bytes) : bytes, {
-      from: this.#happens(AS_BEFORE) ? from : one(),
-    })
+    this.#strangers[0].send(receiver, this.#happens(MADE_UP) ? this.#madeUp(bytes) : bytes, { from: this.#happens(AS_BEFORE) ? from : one() })
   }
 
   /** The same message from somebody else, who says that he and a friend are members; as it was if it cannot be read. */

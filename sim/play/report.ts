@@ -108,15 +108,12 @@ export class Measurement<S, M> {
 
   /** How long the views must stay in agreement: some rounds of probes, and the suspicion that the last of them may begin. */
   get calmMs(): number {
-    return this.#slowest(
-      (settings) => CALM_ROUNDS * settings.probeIntervalMs + longestSuspicionMs(settings, this.#members),
-    )
+    return this.#slowest((settings) => CALM_ROUNDS * settings.probeIntervalMs + longestSuspicionMs(settings, this.#members))
   }
 
   /** Follows the members' metadata from now on. The links must keep this latency, and have no faults. */
   watchMetadata(latencyMs: LatencyOptions | undefined): RecentMetadata<S, M> {
-    const lagMs = (changing: number): number =>
-      this.#slowest((settings) => metadataLagMs(settings, { members: this.#members, changing, latencyMs }))
+    const lagMs = (changing: number): number => this.#slowest((settings) => metadataLagMs(settings, { members: this.#members, changing, latencyMs }))
     return new RecentMetadata(this.#sim, { keptMs: this.boundMs + lagMs(this.#members), lagMs })
   }
 
@@ -124,10 +121,7 @@ export class Measurement<S, M> {
   #slowest(lastsMs: (settings: Settings) => number): number {
     // Programs choose their own options, and may have no member at all.
     const all = [...this.#options, ...this.#sim.hosts.flatMap((host) => this.#sim.memberOf(host)?.options ?? [])]
-    return (all.length === 0 ? [{}] : all).reduce<number>(
-      (longest, options) => Math.max(longest, lastsMs(resolveSettings(normalizeOptions(options)))),
-      0,
-    )
+    return (all.length === 0 ? [{}] : all).reduce<number>((longest, options) => Math.max(longest, lastsMs(resolveSettings(normalizeOptions(options)))), 0)
   }
 
   get nowMs(): number {
@@ -211,9 +205,7 @@ class Detections<S, M> {
   /** Looks whether any running member still lists it. */
   #look(ended: EndedProcess): void {
     if (ended.firstMs === undefined || ended.allMs !== undefined) return
-    const isListed = this.#sim.running.some(
-      (host) => this.#sim.memberOf(host)?.cluster.member(ended.name)?.instance === ended.instance,
-    )
+    const isListed = this.#sim.running.some((host) => this.#sim.memberOf(host)?.cluster.member(ended.name)?.instance === ended.instance)
     if (!isListed) ended.allMs = this.#sim.now - ended.atMs
   }
 }
@@ -235,8 +227,7 @@ class EventOrder {
 
   get hash(): string {
     const trace = new Trace()
-    for (const [pair, events] of [...this.#events].sort(([one], [other]) => (one < other ? -1 : 1)))
-      trace.command(0, `${pair}:${events}`)
+    for (const [pair, events] of [...this.#events].sort(([one], [other]) => (one < other ? -1 : 1))) trace.command(0, `${pair}:${events}`)
     return trace.hash
   }
 

@@ -145,11 +145,9 @@ export class Standstill {
 
   #continue(turn: Generator<void, void>): void {
     if (turn.next().done === true) return
-    this.#scheduler.continueWith(
-      new HostCall(this.#machine.name, () => {
-        if (this.#active) this.#continue(turn)
-      }),
-    )
+    this.#scheduler.continueWith(new HostCall(this.#machine.name, () => {
+      if (this.#active) this.#continue(turn)
+    }))
   }
 
   /** Runs the callbacks of one turn, and yields where promises must settle. */

@@ -21,15 +21,12 @@ const MOST_LABEL = 16
 
 /** At most `width` characters a line. Of many members, those whose lines are the same share one. Throws `SIMULATION_STATE` if nothing has run yet. */
 export function runChart(history: History, width: number): readonly string[] {
-  if (history.hosts.length === 0)
-    throw new SimulationError('SIMULATION_STATE', 'there is nothing to draw yet: the members start with the first run')
+  if (history.hosts.length === 0) throw new SimulationError('SIMULATION_STATE', 'there is nothing to draw yet: the members start with the first run')
   const picture = pictureOf(history)
   const { hosts } = picture
   const members = new Map<string, { readonly line: string; readonly names: string[] }>()
   const room = width - MOST_LABEL - 1
-  const {
-    seen: [all = []],
-  } = sampled(picture, [hosts.map((_, host) => host)], room)
+  const { seen: [all = []] } = sampled(picture, [hosts.map((_, host) => host)], room)
   all.forEach((seen, host) => {
     const line = picture.memberless.includes(host) ? '(no member)' : lineOf(seen)
     const key = hosts.length > FEW ? line : String(host)
@@ -60,19 +57,13 @@ function lineOf({ alive, suspect, doubted, removed, indirect }: Seen): string {
     if (share === 1 && (indirect[step] as number) > 0) return INDIRECT
     return share === 1 ? BY_ALL : share === 0 ? BY_NONE : BY_SOME
   })
-  const showsRemoval = (step: number): boolean =>
-    signs.slice(step, step + 2).some((sign) => sign === BY_SOME || sign === BY_NONE)
+  const showsRemoval = (step: number): boolean => signs.slice(step, step + 2).some((sign) => sign === BY_SOME || sign === BY_NONE)
   return signs.map((sign, step) => (removed[step] === 1 && !showsRemoval(step) ? BY_SOME : sign)).join('')
 }
 
 function label(names: readonly string[]): string {
   const text = hostsText(names, 2)
-  const fitting =
-    text.length <= MOST_LABEL
-      ? text
-      : names.length > 1
-        ? `${names.length} members`
-        : `${text.slice(0, MOST_LABEL - 1)}…`
+  const fitting = text.length <= MOST_LABEL ? text : names.length > 1 ? `${names.length} members` : `${text.slice(0, MOST_LABEL - 1)}…`
   return fitting.padEnd(MOST_LABEL)
 }
 

@@ -46,15 +46,7 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   const { hosts, endMs, bands, scale } = picture
   const isAlone = hosts.length === 1 || picture.memberCount === 0
   const groupLabels = rowsOf(picture, 0).texts.filter(({ kind }) => kind === 'soft')
-  const left =
-    Math.ceil(
-      Math.max(
-        52,
-        ...hosts.map(({ name }) => Math.min(110, textWidth(name))),
-        textWidth(`${hosts.length} others`),
-        ...groupLabels.map(({ words }) => textWidth(words) + 2),
-      ),
-    ) + 8
+  const left = Math.ceil(Math.max(52, ...hosts.map(({ name }) => Math.min(110, textWidth(name))), textWidth(`${hosts.length} others`), ...groupLabels.map(({ words }) => textWidth(words) + 2))) + 8
   const across = (part: number): number => left + part * (width - left)
   const x = (ms: number): number => across(scale.at(ms))
   const out: string[] = []
@@ -74,12 +66,10 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
     const shown = row.height > 4 ? row.height - 1 : row.height
     const seen = row.members.map((member) => samples.seen[row.panel]?.[member]).filter((one) => one !== undefined)
     const runs = runsOf(seen, Math.max(1, shown))
-    for (const step of briefRemovals(seen, runs, shown))
-      removals += `M${short(Math.min(across(step / STEPS), width - 5))} ${row.y}h3v${shown}h-3z`
+    for (const step of briefRemovals(seen, runs, shown)) removals += `M${short(Math.min(across(step / STEPS), width - 5))} ${row.y}h3v${shown}h-3z`
     for (const { from, to, alive, suspect, busy, indirect } of runs) {
       const [x0, x1] = [across(from / STEPS), across(to / STEPS)]
-      const box = (y: number, high: number, least = 0): string =>
-        high <= 0 ? '' : `M${short(x0)} ${short(y)}H${short(Math.max(x1, x0 + least))}v${short(high)}H${short(x0)}z`
+      const box = (y: number, high: number, least = 0): string => (high <= 0 ? '' : `M${short(x0)} ${short(y)}H${short(Math.max(x1, x0 + least))}v${short(high)}H${short(x0)}z`)
       areas.gone += box(row.y, shown - alive - suspect)
       areas.suspect += box(row.y + shown - alive - suspect, suspect, 2)
       areas.alive += box(row.y + shown - alive, alive)
@@ -96,18 +86,11 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   for (const { band, y, textX, hidden } of marks) {
     const [x0, x1] = [x(band.fromMs), x(band.toMs)]
     const guides = band.kind === 'failure' ? [x1 - 1] : [...new Set([x0, ...(band.toMs < endMs ? [x1] : [])])]
-    out.push(
-      `<path class="guide ${band.kind}" d="${guides.map((at) => `M${short(at)} ${y + LANE - 4}V${foot}`).join('')}"/>`,
-    )
+    out.push(`<path class="guide ${band.kind}" d="${guides.map((at) => `M${short(at)} ${y + LANE - 4}V${foot}`).join('')}"/>`)
     if (hidden) continue
-    out.push(
-      text(textX, y + 12, band.label, band.kind === 'failure' ? 'label alarm' : 'label', undefined, band.tooltip),
-    )
-    out.push(
-      band.toMs > band.fromMs
-        ? `<path class="band ${band.kind}" d="M${short(x0)} ${y + LANE - 4}H${short(x1)}"/>`
-        : `<circle class="${band.kind}" cx="${short(Math.min(x0, width - 3))}" cy="${y + LANE - 4}" r="3"/>`,
-    )
+    out.push(text(textX, y + 12, band.label, band.kind === 'failure' ? 'label alarm' : 'label', undefined, band.tooltip))
+    out.push(band.toMs > band.fromMs ? `<path class="band ${band.kind}" d="M${short(x0)} ${y + LANE - 4}H${short(x1)}"/>`
+      : `<circle class="${band.kind}" cx="${short(Math.min(x0, width - 3))}" cy="${y + LANE - 4}" r="3"/>`)
   }
   const more = marks.filter(({ hidden }) => hidden).length
   if (more > 0) out.push(text(left, top - 8, `and ${more} more, of which only the lines are shown`, 'soft'))
@@ -117,16 +100,10 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
     if (kind !== 'down' && kind !== 'still') continue
     for (const { y, height, members } of rows) {
       if (height < 5 || members.length > 1 || !about.includes(members[0] ?? -1)) continue
-      out.push(
-        `<path class="truth ${kind}" d="M${short(x(fromMs))} ${short(y + (height - 1) / 2)}H${short(x(toMs))}"/>`,
-      )
+      out.push(`<path class="truth ${kind}" d="M${short(x(fromMs))} ${short(y + (height - 1) / 2)}H${short(x(toMs))}"/>`)
     }
   }
-  out.push(
-    ...texts.map(({ y, words, kind }) =>
-      kind === 'head' ? text(left, y, words, 'head') : rowLabel(left - 7, y, words, kind),
-    ),
-  )
+  out.push(...texts.map(({ y, words, kind }) => (kind === 'head' ? text(left, y, words, 'head') : rowLabel(left - 7, y, words, kind))))
   out.push(...delays(picture, samples, rows, x))
   const lower = [application.svg, words.svg, axis(picture, across, width, bottom + 2)]
   const cuts = scale.stretches.filter(({ isCut }) => isCut)
@@ -141,41 +118,20 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   /** A line in steps, from 0 at the bottom to 1 at the top. */
   const curve = (values: readonly number[], y: number, high: number): string => {
     const heights = values.map((value) => short(y + high * (1 - value)))
-    const changes = heights.flatMap((height, index) =>
-      height === heights[index - 1] ? [] : [`${short(left + (index / heights.length) * (width - left))}V${height}`],
-    )
+    const changes = heights.flatMap((height, index) => (height === heights[index - 1] ? [] : [`${short(left + (index / heights.length) * (width - left))}V${height}`]))
     return `M${changes.join('H')}H${width}`.replace('V', ' ')
   }
   const rightY = bottom + 46
   const narrow = width < 600
-  out.push(
-    text(left, rightY - 7, 'Accuracy', 'head'),
-    text(
-      left + 90,
-      rightY - 7,
-      narrow ? 'of all views' : 'the share of views, of one member by another, that are correct',
-      'soft',
-    ),
-  )
-  out.push(
-    `<path class="under" d="M${left} ${rightY + 28}H${width}"/><path class="curve" d="${curve([...samples.right], rightY, 28)}"/>`,
-  )
+  out.push(text(left, rightY - 7, 'Accuracy', 'head'), text(left + 90, rightY - 7, narrow ? 'of all views' : 'the share of views, of one member by another, that are correct', 'soft'))
+  out.push(`<path class="under" d="M${left} ${rightY + 28}H${width}"/><path class="curve" d="${curve([...samples.right], rightY, 28)}"/>`)
   out.push(text(left - 7, rightY + 4, '100%', 'soft', 'end'), text(left - 7, rightY + 32, '0', 'soft', 'end'))
 
   const rates = ratesOf(traffic, picture, Math.floor((width - left) / 3))
   const most = Math.max(0.1, ...rates)
   const trafficY = rightY + 58
-  out.push(
-    text(left, trafficY - 7, 'Traffic', 'head'),
-    text(left + 58, trafficY - 7, 'sent by a member, in kB/s', 'soft'),
-  )
-  out.push(
-    `<path class="traffic" d="${curve(
-      rates.map((rate) => rate / most),
-      trafficY,
-      26,
-    )}V${trafficY + 26}H${left}z"/><path class="under" d="M${left} ${trafficY + 26}H${width}"/>`,
-  )
+  out.push(text(left, trafficY - 7, 'Traffic', 'head'), text(left + 58, trafficY - 7, 'sent by a member, in kB/s', 'soft'))
+  out.push(`<path class="traffic" d="${curve(rates.map((rate) => rate / most), trafficY, 26)}V${trafficY + 26}H${left}z"/><path class="under" d="M${left} ${trafficY + 26}H${width}"/>`)
   out.push(text(left - 7, trafficY + 4, most.toFixed(1), 'soft', 'end'))
   return { svg: out.join(''), width, height: foot + 4, left, rows, marksRemovals }
 }
@@ -188,11 +144,7 @@ interface Mark {
 }
 
 /** Packs what was done into lanes, so that no label meets another. */
-function lanesOf(
-  bands: readonly Band[],
-  x: (ms: number) => number,
-  width: number,
-): { readonly marks: readonly Mark[]; readonly height: number } {
+function lanesOf(bands: readonly Band[], x: (ms: number) => number, width: number): { readonly marks: readonly Mark[]; readonly height: number } {
   /** By lane: where it is free. */
   const lanes: number[] = []
   const marks = bands.map((band) => {
@@ -218,10 +170,7 @@ interface Label {
  * In each panel a block for each group of members. Members that something was done to have high rows of their own; those that no observer
  * ever doubted or marked as indirect share one. If the others are too many to be named, they are sorted by when they were first doubted: then noise becomes a curve.
  */
-function rowsOf(
-  { hosts, bands, events, indirect, panels, headings, memberless, memberCount, backends }: Picture,
-  top: number,
-): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
+function rowsOf({ hosts, bands, events, indirect, panels, headings, memberless, memberCount, backends }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
   if (memberCount === 0) return { rows: [], texts: [], height: top }
   const special = new Set(bands.flatMap((band) => band.hosts))
   if (special.size * panels.length > 24) special.clear()
@@ -229,30 +178,20 @@ function rowsOf(
     const observers = new Set(panel)
     const first = new Map<number, number>()
     for (const { atMs, kind, observer, subject } of events) {
-      if (
-        kind !== KINDS.indexOf('join') &&
-        kind < KINDS.indexOf('start') &&
-        observers.has(observer) &&
-        !first.has(subject)
-      )
-        first.set(subject, atMs)
+      if (kind !== KINDS.indexOf('join') && kind < KINDS.indexOf('start') && observers.has(observer) && !first.has(subject)) first.set(subject, atMs)
     }
     for (const { fromMs, observer, subject } of indirect) {
       if (observers.has(observer)) first.set(subject, Math.min(fromMs, first.get(subject) ?? Infinity))
     }
     return first
   })
-  const blocks = panels.flatMap((_, panel) =>
-    panels.map((all, index) => {
-      const side = all.filter((host) => !memberless.includes(host))
-      const others = side.filter((member) => !special.has(member))
-      const calm = others.filter((member) => doubtedMs[panel]?.has(member) !== true)
-      const own = side.filter((member) => special.has(member))
-      return calm.length > 3
-        ? { panel, index, side, own, calm, rest: others.filter((member) => !calm.includes(member)) }
-        : { panel, index, side, own, calm: [], rest: others }
-    }),
-  )
+  const blocks = panels.flatMap((_, panel) => panels.map((all, index) => {
+    const side = all.filter((host) => !memberless.includes(host))
+    const others = side.filter((member) => !special.has(member))
+    const calm = others.filter((member) => doubtedMs[panel]?.has(member) !== true)
+    const own = side.filter((member) => special.has(member))
+    return calm.length > 3 ? { panel, index, side, own, calm, rest: others.filter((member) => !calm.includes(member)) } : { panel, index, side, own, calm: [], rest: others }
+  }))
   const count = blocks.reduce((sum, { rest }) => sum + rest.length, 0)
   const fixed = blocks.reduce((sum, { own, calm }) => sum + own.length + Math.min(1, calm.length), 0) * 17
   const fitting = Math.floor((ROOM - fixed) / Math.max(1, count))
@@ -273,23 +212,16 @@ function rowsOf(
     }
     const groupText = (members: readonly number[]): string => {
       const names = hostsText(members.map(nameOf), 2)
-      return textWidth(names) <= GROUP_LABEL_WIDTH
-        ? names
-        : `${members.length} ${members.length === side.length ? 'members' : 'others'}`
+      return textWidth(names) <= GROUP_LABEL_WIDTH ? names : `${members.length} ${members.length === side.length ? 'members' : 'others'}`
     }
     // A single observer has no view of itself.
     const isSelf = panel === index && side.length === 1 && hosts.length > 1
     const isNamed = high >= NAMED_HEIGHT || rest.length <= 3
-    for (const member of isSelf ? [] : isNamed ? side.filter((one) => !calm.includes(one)) : own)
-      add(panel, [member], high >= NAMED_HEIGHT ? high : special.has(member) ? 17 : NAMED_HEIGHT + 1, nameOf(member))
+    for (const member of isSelf ? [] : isNamed ? side.filter((one) => !calm.includes(one)) : own) add(panel, [member], high >= NAMED_HEIGHT ? high : special.has(member) ? 17 : NAMED_HEIGHT + 1, nameOf(member))
     if (calm.length > 0) add(panel, calm, 17, groupText(calm))
     if (!isNamed) {
-      const order = rest.toSorted(
-        (one, other) =>
-          (doubtedMs[panel]?.get(one) ?? Infinity) - (doubtedMs[panel]?.get(other) ?? Infinity) || one - other,
-      )
-      if (order.length * high >= 10)
-        texts.push({ y: y + (order.length * high) / 2 + 3.5, words: groupText(rest), kind: 'soft' })
+      const order = rest.toSorted((one, other) => (doubtedMs[panel]?.get(one) ?? Infinity) - (doubtedMs[panel]?.get(other) ?? Infinity) || one - other)
+      if (order.length * high >= 10) texts.push({ y: y + (order.length * high) / 2 + 3.5, words: groupText(rest), kind: 'soft' })
       for (const member of order) add(panel, [member], high)
     }
     y += index === panels.length - 1 ? 16 : isSelf ? 0 : 5
@@ -320,9 +252,7 @@ const VISIBLE_STEPS = 6
 function briefRemovals(seen: readonly Seen[], runs: readonly Run[], height: number): readonly number[] {
   const gaps = new Uint8Array(STEPS)
   for (const { from, to, alive, suspect } of runs) if (alive + suspect < height) gaps.fill(1, from, to)
-  return [...gaps.keys()].filter(
-    (step) => gaps[step + VISIBLE_STEPS] !== 1 && seen.some(({ removed }) => removed[step] === 1),
-  )
+  return [...gaps.keys()].filter((step) => gaps[step + VISIBLE_STEPS] !== 1 && seen.some(({ removed }) => removed[step] === 1))
 }
 
 /** Steps that look the same, as one. */
@@ -338,24 +268,13 @@ function runsOf(seen: readonly Seen[], height: number): readonly Run[] {
     const least = suspected > 0 || doubted ? Math.ceil(height / 4) : 0
     const suspect = Math.max(least, Math.round((suspected / count) * height))
     const alive = Math.min(height - suspect, Math.round((living / count) * height))
-    const busy = Math.min(
-      alive,
-      Math.round((watched.reduce((sum, one) => sum + (one.busy[step] as number), 0) / count) * height),
-    )
+    const busy = Math.min(alive, Math.round((watched.reduce((sum, one) => sum + (one.busy[step] as number), 0) / count) * height))
     const marked = watched.reduce((sum, one) => sum + (one.indirect[step] as number), 0)
     // One broken link among many members must show, and must not hide that a member is busy.
     const room = Math.max(alive - busy, Math.ceil(alive / 2))
-    const indirect =
-      marked === 0 ? 0 : Math.min(room, Math.max(Math.ceil(height / 4), Math.round((marked / count) * height)))
+    const indirect = marked === 0 ? 0 : Math.min(room, Math.max(Math.ceil(height / 4), Math.round((marked / count) * height)))
     const last = runs.at(-1)
-    if (
-      last?.to === step &&
-      last.alive === alive &&
-      last.suspect === suspect &&
-      last.busy === busy &&
-      last.indirect === indirect
-    )
-      runs[runs.length - 1] = { ...last, to: step + 1 }
+    if (last?.to === step && last.alive === alive && last.suspect === suspect && last.busy === busy && last.indirect === indirect) runs[runs.length - 1] = { ...last, to: step + 1 }
     else runs.push({ from: step, to: step + 1, alive, suspect, busy, indirect })
   }
   return runs
@@ -365,59 +284,34 @@ function runsOf(seen: readonly Seen[], height: number): readonly Run[] {
  * How long it took until all observers of a panel had given up a member that ended, or all that a partition took from them: said where
  * they are missing. Observers that stood still meanwhile do not count.
  */
-function delays(
-  { bands, events, panels, facts, hosts, scale }: Picture,
-  { seen }: Samples,
-  rows: readonly Row[],
-  x: (ms: number) => number,
-): readonly string[] {
+function delays({ bands, events, panels, facts, hosts, scale }: Picture, { seen }: Samples, rows: readonly Row[], x: (ms: number) => number): readonly string[] {
   const stills = bands.filter(({ kind }) => kind === 'still')
-  return bands.flatMap((band) =>
-    panels.flatMap((panel, index) => {
-      const { kind, fromMs, toMs } = band
-      const sides = facts.findLast((fact) => fact.fromMs <= fromMs)?.sides ?? []
-      const given =
-        kind === 'down'
-          ? band.hosts
-          : kind === 'split'
-            ? [...hosts.keys()].filter((host) => sides[host] !== sides[panel[0] ?? 0])
-            : []
-      const awake = new Set(
-        panel.filter(
-          (host) => !stills.some((still) => still.hosts.includes(host) && still.fromMs < toMs && still.toMs > fromMs),
-        ),
-      )
-      const about = events.filter(
-        (event) =>
-          event.atMs > fromMs && event.atMs <= toMs && given.includes(event.subject) && awake.has(event.observer),
-      )
-      const atMs = about.findLast((event) => event.kind === KINDS.indexOf('failed'))?.atMs
-      const noticedMs = about.find((event) => event.kind === KINDS.indexOf('suspect'))?.atMs
-      const last = Math.min(STEPS - 1, Math.ceil(scale.at(toMs) * STEPS) - 2)
-      const isGone = given.every(
-        (host) => seen[index]?.[host]?.alive[last] === 0 && seen[index]?.[host]?.suspect[last] === 0,
-      )
-      if (atMs === undefined || !isGone) return []
-      const since = (ms: number): string => `${((ms - fromMs) / 1000).toFixed(1)} s`
-      const isSplit = kind === 'split' && given.length > 1
-      const words = [
-        ...(isSplit && noticedMs !== undefined ? [`noticed at +${since(noticedMs)}, gone at +${since(atMs)}`] : []),
-        `${isSplit ? 'all ' : ''}removed after ${since(atMs)}`,
-        `gone at +${since(atMs)}`,
-      ].find((one) => textWidth(one) <= x(toMs) - x(atMs) - 10)
-      const places = rows.filter((row) => row.panel === index && row.members.every((member) => given.includes(member)))
-      const told =
-        kind === 'split'
-          ? places.slice(Math.floor(places.length / 2)).slice(0, 1)
-          : places.filter(({ height, members }) => height >= NAMED_HEIGHT && members.length === 1)
-      if (words === undefined) return []
-      const [wide, end] = [textWidth(words), x(toMs) - 6]
-      return told.map(({ y, height }) => {
-        const middle = y + (height - 1) / 2
-        return `<path class="gone" d="M${short(end - wide)} ${short(middle - 7)}h${wide}v14h-${wide}z"/>${text(end - wide / 2, middle + 4, words, 'delay', 'middle')}`
-      })
-    }),
-  )
+  return bands.flatMap((band) => panels.flatMap((panel, index) => {
+    const { kind, fromMs, toMs } = band
+    const sides = facts.findLast((fact) => fact.fromMs <= fromMs)?.sides ?? []
+    const given = kind === 'down' ? band.hosts : kind === 'split' ? [...hosts.keys()].filter((host) => sides[host] !== sides[panel[0] ?? 0]) : []
+    const awake = new Set(panel.filter((host) => !stills.some((still) => still.hosts.includes(host) && still.fromMs < toMs && still.toMs > fromMs)))
+    const about = events.filter((event) => event.atMs > fromMs && event.atMs <= toMs && given.includes(event.subject) && awake.has(event.observer))
+    const atMs = about.findLast((event) => event.kind === KINDS.indexOf('failed'))?.atMs
+    const noticedMs = about.find((event) => event.kind === KINDS.indexOf('suspect'))?.atMs
+    const last = Math.min(STEPS - 1, Math.ceil(scale.at(toMs) * STEPS) - 2)
+    const isGone = given.every((host) => seen[index]?.[host]?.alive[last] === 0 && seen[index]?.[host]?.suspect[last] === 0)
+    if (atMs === undefined || !isGone) return []
+    const since = (ms: number): string => `${((ms - fromMs) / 1000).toFixed(1)} s`
+    const isSplit = kind === 'split' && given.length > 1
+    const words = [
+      ...(isSplit && noticedMs !== undefined ? [`noticed at +${since(noticedMs)}, gone at +${since(atMs)}`] : []),
+      `${isSplit ? 'all ' : ''}removed after ${since(atMs)}`, `gone at +${since(atMs)}`,
+    ].find((one) => textWidth(one) <= x(toMs) - x(atMs) - 10)
+    const places = rows.filter((row) => row.panel === index && row.members.every((member) => given.includes(member)))
+    const told = kind === 'split' ? places.slice(Math.floor(places.length / 2)).slice(0, 1) : places.filter(({ height, members }) => height >= NAMED_HEIGHT && members.length === 1)
+    if (words === undefined) return []
+    const [wide, end] = [textWidth(words), x(toMs) - 6]
+    return told.map(({ y, height }) => {
+      const middle = y + (height - 1) / 2
+      return `<path class="gone" d="M${short(end - wide)} ${short(middle - 7)}h${wide}v14h-${wide}z"/>${text(end - wide / 2, middle + 4, words, 'delay', 'middle')}`
+    })
+  }))
 }
 
 /** More would push the rest off the screen. Those that said most have them. */
@@ -433,39 +327,18 @@ const SHORT_LABEL_WIDTH = 140
  * A row for each service that said something, lost something or asked another: a mark for each time, with its words where there is room. Of
  * requests there may be thousands, so they only have small marks below.
  */
-function saidBy(
-  { said, losses, requests, hosts }: Picture,
-  x: (ms: number) => number,
-  width: number,
-  top: number,
-): { readonly svg: string; readonly height: number } {
+function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => number, width: number, top: number): { readonly svg: string; readonly height: number } {
   const of = (all: readonly Said[], speaker: number): readonly Said[] => all.filter(({ host }) => host === speaker)
-  const all = [...new Set([...said, ...losses, ...requests].map(({ host }) => host))].map((host) => ({
-    host,
-    said: of(said, host),
-    losses: of(losses, host),
-    requests: of(requests, host),
-  }))
+  const all = [...new Set([...said, ...losses, ...requests].map(({ host }) => host))].map((host) => ({ host, said: of(said, host), losses: of(losses, host), requests: of(requests, host) }))
   if (all.length === 0) return { svg: '', height: top }
   const worst = (lines: readonly Said[]): number => lines.reduce((most, line) => Math.max(most, rankOf(line)), 0)
-  const speakers = all
-    .sort(
-      (one, other) =>
-        other.losses.length - one.losses.length ||
-        worst(other.said) - worst(one.said) ||
-        other.said.length - one.said.length ||
-        other.requests.length - one.requests.length,
-    )
-    .slice(0, MOST_SPEAKERS)
-    .sort((one, other) => one.host - other.host)
+  const speakers = all.sort((one, other) => other.losses.length - one.losses.length || worst(other.said) - worst(one.said) || other.said.length - one.said.length || other.requests.length - one.requests.length)
+    .slice(0, MOST_SPEAKERS).sort((one, other) => one.host - other.host)
   const rest = all.length - speakers.length
   const isSaid = said.length + losses.length > 0
   const head = `${isSaid ? 'Logs and warnings' : 'Requests of the services'}${rest === 0 ? '' : ` (${speakers.length} of ${all.length} hosts)`}`
   const about = width < 600 && isSaid ? 'below: requests' : `${isSaid ? 'below: requests, ' : ''}orange if they failed`
-  const out = [
-    text(x(0), top + 21, head, 'head'),
-    requests.length > 0 ? text(x(0) + headingWidth(head), top + 21, about, 'soft') : '',
-  ]
+  const out = [text(x(0), top + 21, head, 'head'), requests.length > 0 ? text(x(0) + headingWidth(head), top + 21, about, 'soft') : '']
   let y = top + 30
   for (const speaker of speakers) {
     const lines = spoken(speaker, x, width, Math.min(MOST_LINES, Math.floor(SPOKEN_LINES / speakers.length)))
@@ -473,30 +346,13 @@ function saidBy(
     // The most important marks are drawn last, on top.
     for (const { line, at, isLoss, severity, words, whole, isBefore } of lines.toReversed()) {
       const emphasis = severity === 'normal' ? '' : ` ${severity}`
-      out.push(
-        `<path class="said${isLoss ? ' lost' : emphasis}" d="M${Math.round(at)} ${y + LINE * line + 2}v10"/>`,
-        words === ''
-          ? ''
-          : text(
-              isBefore ? at - 5 : at + 5,
-              y + LINE * line + 11,
-              words,
-              isLoss ? 'label loss' : `soft${emphasis}`,
-              isBefore ? 'end' : undefined,
-              whole,
-            ),
-      )
+      out.push(`<path class="said${isLoss ? ' lost' : emphasis}" d="M${Math.round(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(isBefore ? at - 5 : at + 5, y + LINE * line + 11, words, isLoss ? 'label loss' : `soft${emphasis}`, isBefore ? 'end' : undefined, whole))
     }
     // Requests alone are on the line of the name.
     y += LINE * Math.max(0.5, ...lines.map(({ line }) => line + 1))
     for (const isFailed of [false, true]) {
-      const places = new Set(
-        speaker.requests.filter(({ words }) => FINE.test(words) !== isFailed).map(({ atMs }) => Math.round(x(atMs))),
-      )
-      if (places.size > 0)
-        out.push(
-          `<path class="asked${isFailed ? ' failed' : ''}" d="${[...places].map((at) => `M${at} ${y + 1}v5`).join('')}"/>`,
-        )
+      const places = new Set(speaker.requests.filter(({ words }) => FINE.test(words) !== isFailed).map(({ atMs }) => Math.round(x(atMs))))
+      if (places.size > 0) out.push(`<path class="asked${isFailed ? ' failed' : ''}" d="${[...places].map((at) => `M${at} ${y + 1}v5`).join('')}"/>`)
     }
     if (speaker.requests.length > 0) y += 7
     out.push(`<path class="under" d="M${short(x(0))} ${y + 2}H${width}"/>`)
@@ -527,33 +383,23 @@ function rankOf({ severity = 'normal' }: Said): number {
 }
 
 /** Finds a place for all that one service said: what was lost first, as it explains most, then errors and warnings. */
-function spoken(
-  { said, losses }: { readonly said: readonly Said[]; readonly losses: readonly Said[] },
-  x: (ms: number) => number,
-  width: number,
-  most: number,
-): readonly Spoken[] {
+function spoken({ said, losses }: { readonly said: readonly Said[]; readonly losses: readonly Said[] }, x: (ms: number) => number, width: number, most: number): readonly Spoken[] {
   /** By line: what is taken, from and to. */
   const taken: (readonly [from: number, to: number])[][] = []
   const place = (from: number, to: number): number | undefined => {
     if (from < x(0) - 2 || to > width) return undefined
-    const free = Array.from({ length: most }, (_, line) => line).find((line) =>
-      (taken[line] ?? []).every(([start, end]) => to < start || from > end),
-    )
+    const free = Array.from({ length: most }, (_, line) => line).find((line) => (taken[line] ?? []).every(([start, end]) => to < start || from > end))
     if (free !== undefined) (taken[free] ??= []).push([from, to])
     return free
   }
   // One pixel has no room for more than its latest lines.
   const counts = new Map<string, number>()
-  const visible = said
-    .toReversed()
-    .filter(({ atMs, severity }) => {
-      const key = `${Math.round(x(atMs))} ${severity}`
-      const count = (counts.get(key) ?? 0) + 1
-      counts.set(key, count)
-      return count <= most
-    })
-    .reverse()
+  const visible = said.toReversed().filter(({ atMs, severity }) => {
+    const key = `${Math.round(x(atMs))} ${severity}`
+    const count = (counts.get(key) ?? 0) + 1
+    counts.set(key, count)
+    return count <= most
+  }).reverse()
   return [...losses, ...visible.sort((one, other) => rankOf(other) - rankOf(one))].map((one, index): Spoken => {
     const { severity = 'normal' } = one
     const [at, isLoss, whole] = [x(one.atMs), index < losses.length, one.words]
@@ -562,69 +408,37 @@ function spoken(
     const dated = textWidth(whole) <= SHORT_LABEL_WIDTH ? whole : `at ${durationText(one.atMs)}: ${whole}`
     const isGrave = isLoss || severity === 'error'
     const before = [cutTo(dated, Math.min(at - x(0) - 8, isGrave ? Infinity : 3 * SHORT_LABEL_WIDTH)), true] as const
-    const prefersAfter =
-      after[0] === whole || (before[0] !== dated && width - at >= (isGrave ? at - x(0) : SHORT_LABEL_WIDTH))
+    const prefersAfter = after[0] === whole || (before[0] !== dated && width - at >= (isGrave ? at - x(0) : SHORT_LABEL_WIDTH))
     for (const [words, isBefore] of prefersAfter ? [after, before] : [before, after]) {
       if (isBefore && words !== dated && textWidth(words) < SHORT_LABEL_WIDTH) continue
       const from = isBefore ? at - 5 - textWidth(words) : at + 5
-      const line =
-        words === ''
-          ? undefined
-          : place(Math.min(at - 2, from), isBefore ? Math.min(width, at + 2) : from + textWidth(words) + 4)
+      const line = words === '' ? undefined : place(Math.min(at - 2, from), isBefore ? Math.min(width, at + 2) : from + textWidth(words) + 4)
       if (line !== undefined) return { line, at, isLoss, severity, words, whole, isBefore }
     }
     // In a flood, the marks without room get a line of their own and do not strike through words.
-    return {
-      line: place(at - 2, Math.min(width, at + 2)) ?? most,
-      at,
-      isLoss,
-      severity,
-      words: '',
-      whole,
-      isBefore: false,
-    }
+    return { line: place(at - 2, Math.min(width, at + 2)) ?? most, at, isLoss, severity, words: '', whole, isBefore: false }
   })
 }
 
 /** The least round length of time that is not below this. */
 export function roundStep(leastMs: number): number {
-  for (let unitMs = 1; ; unitMs *= 10)
-    for (const times of [1, 2, 5]) if (times * unitMs >= leastMs) return times * unitMs
+  for (let unitMs = 1; ; unitMs *= 10) for (const times of [1, 2, 5]) if (times * unitMs >= leastMs) return times * unitMs
 }
 
-function axis(
-  { endMs, scale: { stretches } }: Picture,
-  across: (part: number) => number,
-  width: number,
-  y: number,
-): string {
+function axis({ endMs, scale: { stretches } }: Picture, across: (part: number) => number, width: number, y: number): string {
   const out: string[] = []
-  const [widest] = stretches
-    .filter(({ isCut }) => !isCut)
-    .toSorted((one, other) => other.to - other.from - (one.to - one.from))
+  const [widest] = stretches.filter(({ isCut }) => !isCut).toSorted((one, other) => other.to - other.from - (one.to - one.from))
   const { fromMs: beganMs = 0, toMs: endedMs = endMs, from: begin = 0, to: end = 1 } = widest ?? {}
   const step = roundStep((56 * (endedMs - beganMs)) / (across(end) - across(begin)))
   for (const { fromMs, toMs, from, to, isCut } of stretches) {
-    if (isCut)
-      out.push(
-        text(
-          (across(from) + across(to)) / 2,
-          y + 17,
-          `… ${momentText(Math.round((toMs - fromMs) / 1000) * 1000)} …`,
-          'soft',
-          'middle',
-        ),
-      )
+    if (isCut) out.push(text((across(from) + across(to)) / 2, y + 17, `… ${momentText(Math.round((toMs - fromMs) / 1000) * 1000)} …`, 'soft', 'middle'))
     // A time at the edge of what is cut has no room for its words.
     const [least, most] = [from === 0 ? 0 : across(from) + 15, to === 1 ? width : across(to) - 15]
     for (let ms = step * Math.ceil(fromMs / step); !isCut && ms <= toMs; ms += step) {
       const words = momentText(ms)
       const at = across(from + ((ms - fromMs) / (toMs - fromMs)) * (to - from))
       const fits = at >= least && at + textWidth(words) / 2 < most
-      out.push(
-        `<path class="under" d="M${short(at)} ${y}v5"/>`,
-        fits ? text(at, y + 17, words, 'soft', ms === 0 ? undefined : 'middle') : '',
-      )
+      out.push(`<path class="under" d="M${short(at)} ${y}v5"/>`, fits ? text(at, y + 17, words, 'soft', ms === 0 ? undefined : 'middle') : '')
     }
   }
   return out.join('')

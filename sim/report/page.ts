@@ -88,11 +88,7 @@ interface Part {
   replaceChildren(...parts: readonly Part[]): void
 }
 interface Browser {
-  readonly document: {
-    readonly documentElement: Part
-    querySelector(selector: string): Part
-    createElement(name: string): Part
-  }
+  readonly document: { readonly documentElement: Part; querySelector(selector: string): Part; createElement(name: string): Part }
   readonly devicePixelRatio: number
   readonly innerHeight: number
   getComputedStyle(part: Part): { getPropertyValue(name: string): string }
@@ -116,14 +112,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   const events: Event[] = data.events.atMs.map((sinceLast, index) => {
     const at = (part: keyof Event): number => data.events[part][index] as number
     lastMs += sinceLast
-    return {
-      atMs: Math.min(lastMs, endMs),
-      kind: at('kind'),
-      observer: at('observer'),
-      subject: at('subject'),
-      by: at('by'),
-      sinceMs: lastMs - at('sinceMs'),
-    }
+    return { atMs: Math.min(lastMs, endMs), kind: at('kind'), observer: at('observer'), subject: at('subject'), by: at('by'), sinceMs: lastMs - at('sinceMs') }
   })
 
   /** Such as `m0–m2, m7 and 12 others`. */
@@ -133,9 +122,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       if (runs.at(-1)?.at(-1) === host - 1) runs.at(-1)?.push(host)
       else runs.push([host])
     }
-    const parts = runs.map((run) =>
-      run.length > 2 ? `${nameOf(run[0] as number)}–${nameOf(run.at(-1) as number)}` : run.map(nameOf).join(', '),
-    )
+    const parts = runs.map((run) => (run.length > 2 ? `${nameOf(run[0] as number)}–${nameOf(run.at(-1) as number)}` : run.map(nameOf).join(', ')))
     if (parts.length <= 4) return parts.join(', ')
     return `${parts.slice(0, 3).join(', ')} and ${runs.slice(3).flat().length} others`
   }
@@ -153,42 +140,20 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       const [who, whom] = [nameOf(observer), nameOf(subject)]
       /** The latest event before that says the same of the member. */
       const earlier = (host: number, untilMs: number, kinds: readonly number[]): number =>
-        events.findLastIndex(
-          (one, place) =>
-            place < at &&
-            one.observer === host &&
-            one.subject === subject &&
-            one.atMs <= untilMs &&
-            kinds.includes(one.kind),
-        )
+        events.findLastIndex((one, place) => place < at && one.observer === host && one.subject === subject && one.atMs <= untilMs && kinds.includes(one.kind))
       const time = seconds(atMs, 3)
       if (by >= 0 && by !== subject) {
         const told = `${time}: ${who} learned it from ${nameOf(by)}, in a packet sent ${Math.max(0, atMs - sinceMs).toFixed(1)} ms before.`
         lines.push(told)
-        const next = earlier(
-          by,
-          sinceMs,
-          kind === JOIN || kind === RECOVER
-            ? [JOIN, RECOVER]
-            : kind === SUSPECT
-              ? [SUSPECT]
-              : [kind, LEFT, FAILED, REPLACED],
-        )
+        const next = earlier(by, sinceMs, kind === JOIN || kind === RECOVER ? [JOIN, RECOVER] : kind === SUSPECT ? [SUSPECT] : [kind, LEFT, FAILED, REPLACED])
         if (next !== -1) at = next
-      } else if (by >= 0)
-        lines.push(
-          `${time}: ${who} learned it from ${whom} itself, in a packet sent ${Math.max(0, atMs - sinceMs).toFixed(1)} ms before.`,
-        )
+      } else if (by >= 0) lines.push(`${time}: ${who} learned it from ${whom} itself, in a packet sent ${Math.max(0, atMs - sinceMs).toFixed(1)} ms before.`)
       else if (kind === FAILED && by === -1) {
         const began = earlier(observer, atMs, [SUSPECT])
-        lines.push(
-          `${time}: ${who} had suspected ${whom} for ${seconds(atMs - (events[began]?.atMs ?? atMs), 2)}, and nobody refuted it. The suspicion timed out.`,
-        )
+        lines.push(`${time}: ${who} had suspected ${whom} for ${seconds(atMs - (events[began]?.atMs ?? atMs), 2)}, and nobody refuted it. The suspicion timed out.`)
         if (began !== -1) at = began
-      } else if (by === -1 && kind === SUSPECT)
-        lines.push(`${time}: ${who} had probed ${whom} itself and got no answer in time.`)
-      else if (by === -2)
-        lines.push(`${time}: ${who} sent to ${whom}, whose machine replied with ICMP port unreachable.`)
+      } else if (by === -1 && kind === SUSPECT) lines.push(`${time}: ${who} had probed ${whom} itself and got no answer in time.`)
+      else if (by === -2) lines.push(`${time}: ${who} sent to ${whom}, whose machine replied with ICMP port unreachable.`)
       else lines.push(`${time}: ${who} did so ${by === -1 ? 'by a timer' : 'at a command, or as it started'}.`)
     }
     return { lines, beganMs: events[Math.min(...seen)]?.atMs ?? 0 }
@@ -197,31 +162,18 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   /** What somebody who knows all would say of the subject of a change, whose first cause was at `beganMs`. */
   const truth = ({ observer, subject, kind, atMs: ms }: Event, beganMs: number): string => {
     const name = nameOf(subject)
-    const own = bands.find(
-      (band) =>
-        (band.kind === 'down' || band.kind === 'still') &&
-        band.hosts.includes(subject) &&
-        band.fromMs <= ms &&
-        ms <= band.toMs,
-    )
+    const own = bands.find((band) => (band.kind === 'down' || band.kind === 'still') && band.hosts.includes(subject) && band.fromMs <= ms && ms <= band.toMs)
     const fact = facts.findLast(({ fromMs }) => fromMs <= ms)
     if (own?.kind === 'down') return `In fact, ${name} had ${own.what} at ${seconds(own.fromMs)}.`
     if (own !== undefined) return `In fact, ${name} ran, but was ${own.what} since ${seconds(own.fromMs)}.`
     const state = events.findLast((one) => one.observer === subject && one.kind >= START && one.atMs <= ms)
     if (state?.kind === MEMBERLESS) return `In fact, the program of ${name} ran without a member.`
-    const listedMs =
-      events.findLast(
-        (one) => one.kind === JOIN && one.observer === observer && one.subject === subject && one.atMs < ms,
-      )?.atMs ?? ms
-    if (kind !== JOIN && state?.kind === START && state.atMs > listedMs)
-      return `In fact, ${name} had restarted at ${seconds(state.atMs)}.`
+    const listedMs = events.findLast((one) => one.kind === JOIN && one.observer === observer && one.subject === subject && one.atMs < ms)?.atMs ?? ms
+    if (kind !== JOIN && state?.kind === START && state.atMs > listedMs) return `In fact, ${name} had restarted at ${seconds(state.atMs)}.`
     if (kind === LEFT) return `In fact, ${name} had announced its leave.`
-    if (fact !== undefined && fact.sides[observer] !== fact.sides[subject])
-      return `In fact, ${name} ran, but the network was split between the two.`
+    if (fact !== undefined && fact.sides[observer] !== fact.sides[subject]) return `In fact, ${name} ran, but the network was split between the two.`
     // The record has no packets, so it cannot say that a member was reachable.
-    const faults = bands
-      .filter((band) => ['split', 'link', 'still'].includes(band.kind) && band.fromMs <= ms && band.toMs >= beganMs)
-      .map(({ label }) => label)
+    const faults = bands.filter((band) => ['split', 'link', 'still'].includes(band.kind) && band.fromMs <= ms && band.toMs >= beganMs).map(({ label }) => label)
     const more = faults.length > 3 ? ` and ${faults.length - 3} more` : ''
     return `The process of ${name} was running.${faults.length === 0 ? '' : ` Faults meanwhile: ${faults.slice(0, 3).join('; ')}${more}.`}`
   }
@@ -236,11 +188,9 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   let chosenY = 0
   let logLine: Part | undefined
 
-  const colour = (name: string): string =>
-    browser.getComputedStyle(document.documentElement).getPropertyValue(`--${name}`)
+  const colour = (name: string): string => browser.getComputedStyle(document.documentElement).getPropertyValue(`--${name}`)
 
-  const current = (periods: readonly FlagPeriod[]): readonly FlagPeriod[] =>
-    periods.filter(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs)
+  const current = (periods: readonly FlagPeriod[]): readonly FlagPeriod[] => periods.filter(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs)
 
   const drawMatrix = (): void => {
     const matrix = find('#matrix')
@@ -260,9 +210,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     const canvas = matrix.getContext('2d')
     const font = `${isNamed ? 10 : 11}px system-ui, sans-serif`
     canvas.font = font
-    const labelWidth = Math.max(
-      ...data.labels.map((label, host) => (data.memberless.includes(host) ? 0 : canvas.measureText(label).width)),
-    )
+    const labelWidth = Math.max(...data.labels.map((label, host) => (data.memberless.includes(host) ? 0 : canvas.measureText(label).width)))
     const margin = isNamed ? Math.max(36, Math.ceil(labelWidth) + 6) : 18
     const cell = Math.min(30, (side - margin - 3 * (panels.length - 1)) / count)
     const high = margin + count * cell + 3 * (panels.length - 1)
@@ -271,29 +219,26 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     matrix.height = Math.round(high * ratio)
     matrix.style['height'] = `${high}px`
     canvas.scale(ratio, ratio)
-    const places = panels
-      .flatMap((panel, index) => panel.map((host) => ({ host, gap: 3 * index })))
-      .filter(({ host }) => !data.memberless.includes(host))
-      .map(({ host, gap }, index) => ({ host, at: margin + gap + index * cell }))
+    const places = panels.flatMap((panel, index) => panel.map((host) => ({ host, gap: 3 * index })))
+      .filter(({ host }) => !data.memberless.includes(host)).map(({ host, gap }, index) => ({ host, at: margin + gap + index * cell }))
     // Resizing has reset it.
     canvas.font = font
     canvas.fillStyle = soft
     canvas.textBaseline = 'middle'
     if (!isNamed) canvas.fillText('rows: who sees; columns: whom', margin, 8)
-    if (isNamed)
-      for (const { host, at } of places) {
-        const [label = '', middle] = [data.labels[host], at + cell / 2]
-        canvas.textAlign = 'left'
-        canvas.fillText(label, 0, middle)
-        if (labelWidth + 2 <= cell) {
-          canvas.textAlign = 'center'
-          canvas.fillText(label, middle, margin - 9)
-        } else {
-          canvas.rotate(-Math.PI / 2)
-          canvas.fillText(label, 4 - margin, middle)
-          canvas.rotate(Math.PI / 2)
-        }
+    if (isNamed) for (const { host, at } of places) {
+      const [label = '', middle] = [data.labels[host], at + cell / 2]
+      canvas.textAlign = 'left'
+      canvas.fillText(label, 0, middle)
+      if (labelWidth + 2 <= cell) {
+        canvas.textAlign = 'center'
+        canvas.fillText(label, middle, margin - 9)
+      } else {
+        canvas.rotate(-Math.PI / 2)
+        canvas.fillText(label, 4 - margin, middle)
+        canvas.rotate(Math.PI / 2)
       }
+    }
     const gap = cell > 5 ? 1 : 0
     const fact = facts.findLast(({ fromMs }) => fromMs <= nowMs)
     for (const row of places) {
@@ -301,12 +246,8 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       for (const column of places) {
         const seen = view.seen[row.host * size + column.host] as number
         const [left, top] = [Math.round(column.at), Math.round(row.at)]
-        const [wide, tall] = [
-          Math.max(1, Math.round(column.at + cell) - left - gap),
-          Math.max(1, Math.round(row.at + cell) - top - gap),
-        ]
-        canvas.fillStyle =
-          row.host === column.host ? ink : (flagFills.get(row.host * size + column.host) ?? (fills[seen] as string))
+        const [wide, tall] = [Math.max(1, Math.round(column.at + cell) - left - gap), Math.max(1, Math.round(row.at + cell) - top - gap)]
+        canvas.fillStyle = row.host === column.host ? ink : (flagFills.get(row.host * size + column.host) ?? (fills[seen] as string))
         canvas.fillRect(left, top, wide, tall)
         if (cell < 9 || fact === undefined || view.isRight(row.host, column.host, fact) !== false) continue
         canvas.fillStyle = seen === 0 ? ink : paper
@@ -351,65 +292,47 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       if (known !== undefined && known.event.atMs - event.atMs < 5000) known.observers.push(event.observer)
       else if (known === undefined && groups.size < 5) groups.set(key, { index, event, observers: [event.observer] })
     }
-    find('#changes').replaceChildren(
-      ...[...groups.values()].map(({ index, event, observers }) => {
-        const button = document.createElement('button')
-        button.textContent = `${seconds(event.atMs, 2)}  ${nameOf(event.subject)} ${VERBS[event.kind]} by ${listed(observers)}`
-        button.setAttribute('aria-pressed', String(chosen === index))
-        button.setAttribute('data-index', String(index))
-        button.onclick = () => {
-          chosenY = button.getBoundingClientRect().top
-          moveTo(nowMs, true, chosen === index ? undefined : index)
-          // The buttons are new ones.
-          find(`#changes [data-index="${index}"]`).focus()
-        }
-        return button
-      }),
-    )
+    find('#changes').replaceChildren(...[...groups.values()].map(({ index, event, observers }) => {
+      const button = document.createElement('button')
+      button.textContent = `${seconds(event.atMs, 2)}  ${nameOf(event.subject)} ${VERBS[event.kind]} by ${listed(observers)}`
+      button.setAttribute('aria-pressed', String(chosen === index))
+      button.setAttribute('data-index', String(index))
+      button.onclick = () => {
+        chosenY = button.getBoundingClientRect().top
+        moveTo(nowMs, true, chosen === index ? undefined : index)
+        // The buttons are new ones.
+        find(`#changes [data-index="${index}"]`).focus()
+      }
+      return button
+    }))
   }
 
   /** The last things that services had said and asked for by then. */
   const drawSaid = (): void => {
-    for (const [place, all] of [
-      ['#said', data.said],
-      ['#asked', data.requests],
-    ] as const) {
+    for (const [place, all] of [['#said', data.said], ['#asked', data.requests]] as const) {
       const until = all.findLastIndex(({ atMs }) => atMs <= nowMs) + 1
-      find(place).replaceChildren(
-        ...all
-          .slice(Math.max(0, until - 4), until)
-          .reverse()
-          .map(({ atMs, host, words, severity = 'normal' }) => {
-            const line = document.createElement('p')
-            line.classList.toggle(severity, true)
-            line.textContent = `${seconds(atMs, 2)}  ${nameOf(host)}: ${words}`
-            return line
-          }),
-      )
+      find(place).replaceChildren(...all.slice(Math.max(0, until - 4), until).reverse().map(({ atMs, host, words, severity = 'normal' }) => {
+        const line = document.createElement('p')
+        line.classList.toggle(severity, true)
+        line.textContent = `${seconds(atMs, 2)}  ${nameOf(host)}: ${words}`
+        return line
+      }))
     }
   }
 
   /** Who holds each lease then, and the latest marks of each kind. */
   const drawApplication = (): void => {
     const held = data.terms.filter(({ fromMs, end }) => fromMs <= nowMs && nowMs < (end?.atMs ?? Infinity)).slice(-6)
-    const leases = held.map(
-      ({ lease, host, token, supersededMs = Infinity }) =>
-        `${nameOf(host)} ${supersededMs <= nowMs ? 'has not noticed that it lost' : 'holds'} lease "${lease}", token ${token}`,
-    )
+    const leases = held.map(({ lease, host, token, supersededMs = Infinity }) =>
+      `${nameOf(host)} ${supersededMs <= nowMs ? 'has not noticed that it lost' : 'holds'} lease "${lease}", token ${token}`)
     const past = data.marks.filter(({ atMs }) => atMs <= nowMs)
-    const latest = [...new Set(past.map(({ kind }) => kind))].flatMap((kind) =>
-      past.filter((mark) => mark.kind === kind).slice(-2),
-    )
-    const marks = latest
-      .sort((one, other) => other.atMs - one.atMs)
-      .map(({ atMs, host, words }) => `${seconds(atMs, 2)}  ${nameOf(host)}: ${words}`)
-    find('#application').replaceChildren(
-      ...[...leases, ...marks].map((words) => {
-        const line = document.createElement('p')
-        line.textContent = words
-        return line
-      }),
-    )
+    const latest = [...new Set(past.map(({ kind }) => kind))].flatMap((kind) => past.filter((mark) => mark.kind === kind).slice(-2))
+    const marks = latest.sort((one, other) => other.atMs - one.atMs).map(({ atMs, host, words }) => `${seconds(atMs, 2)}  ${nameOf(host)}: ${words}`)
+    find('#application').replaceChildren(...[...leases, ...marks].map((words) => {
+      const line = document.createElement('p')
+      line.textContent = words
+      return line
+    }))
   }
 
   /** Who has no direct link to whom; those that miss the same peers are named together. */
@@ -426,9 +349,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       observersOf.set(names, [...(observersOf.get(names) ?? []), observer])
     }
     const links = [...observersOf].slice(0, 4).map(([names, observers]) => `from ${listed(observers)} to ${names}`)
-    return links.length === 0
-      ? ''
-      : ` No direct link ${links.join('; ')}${observersOf.size > links.length ? '; and more' : ''}.`
+    return links.length === 0 ? '' : ` No direct link ${links.join('; ')}${observersOf.size > links.length ? '; and more' : ''}.`
   }
 
   const draw = (): void => {
@@ -437,20 +358,12 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     view.advance(nowMs)
     const fact = facts.findLast(({ fromMs }) => fromMs <= nowMs)
     const share = fact === undefined ? 1 : view.shareRight(fact)
-    const going = bands
-      .filter((band) => band.fromMs <= nowMs && band.fromMs < band.toMs && (nowMs < band.toMs || band.toMs === endMs))
-      .map(({ label }) => (label.length > 24 ? label : label.replaceAll(' ', '\u00a0').replaceAll('|', '|\u2060')))
+    const going = bands.filter((band) => band.fromMs <= nowMs && band.fromMs < band.toMs && (nowMs < band.toMs || band.toMs === endMs)).map(({ label }) => (label.length > 24 ? label : label.replaceAll(' ', '\u00a0').replaceAll('|', '|\u2060')))
     // Beside a failure, praise for the member lists would read as a verdict on the run.
-    const right =
-      share < 1
-        ? `${Math.floor(100 * share)}% of the views are correct.`
-        : data.hasFailed
-          ? ''
-          : 'The member lists are up to date.'
+    const right = share < 1 ? `${Math.floor(100 * share)}% of the views are correct.` : data.hasFailed ? '' : 'The member lists are up to date.'
     const lacksViews = size === 1 || data.memberCount === 0
     find('aside h2').textContent = `${lacksViews ? 'What happened until' : 'Who sees whom at'} ${seconds(nowMs)}`
-    find('#now').textContent =
-      `${lacksViews ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}${brokenLinksText()}`
+    find('#now').textContent = `${lacksViews ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}${brokenLinksText()}`
     for (const [name, { left, width }] of Object.entries(data.drawings)) {
       const plot = find(`.plot.${name}`)
       const part = scale.at(nowMs)
@@ -484,13 +397,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       const box = plot.getBoundingClientRect()
       const [x, y] = [((clientX - box.left) / box.width) * width, ((clientY - box.top) / box.height) * height]
       const row = rows.find((one) => y >= one.y && y < one.y + one.height)
-      return {
-        x: clientX - box.left,
-        y: clientY - box.top,
-        room: box.width,
-        ms: scale.ms(Math.min(1, Math.max(0, (x - left) / (width - left)))),
-        row,
-      }
+      return { x: clientX - box.left, y: clientY - box.top, room: box.width, ms: scale.ms(Math.min(1, Math.max(0, (x - left) / (width - left)))), row }
     }
     plot.addEventListener('pointermove', (event) => {
       const { x, y, room, ms, row } = pointed(event)
@@ -501,16 +408,9 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       tip.hidden = row === undefined
       if (row === undefined) return
       const observers = (panels[row.panel] ?? []).filter((host) => view.up[host] === 1)
-      const count = (state: number): number =>
-        observers.filter((host) =>
-          row.members.some((member) => host !== member && view.seen[host * size + member] === state),
-        ).length
+      const count = (state: number): number => observers.filter((host) => row.members.some((member) => host !== member && view.seen[host * size + member] === state)).length
       const others = observers.filter((host) => row.members.length > 1 || host !== row.members[0]).length
-      const marking = new Set(
-        current(data.indirect)
-          .filter(({ observer, subject }) => observers.includes(observer) && row.members.includes(subject))
-          .map(({ observer }) => observer),
-      )
+      const marking = new Set(current(data.indirect).filter(({ observer, subject }) => observers.includes(observer) && row.members.includes(subject)).map(({ observer }) => observer))
       tip.textContent = `${listed(row.members)}: ${count(1)} of ${others} list ${row.members.length > 1 ? 'them' : 'it'}${marking.size > 0 ? `, ${marking.size} as indirect` : ''}${count(2) > 0 ? `, ${count(2)} suspect ${row.members.length > 1 ? 'some' : 'it'}` : ''}${pinned ? ` at ${seconds(nowMs)}` : ''}`
       tip.style['left'] = `${x + 14 + tip.offsetWidth > room ? Math.max(0, x - 14 - tip.offsetWidth) : x + 14}px`
       tip.style['top'] = `${y + 16}px`
@@ -523,20 +423,12 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       // The change of this row that is nearest, within a few pixels; otherwise the one that made it what it is there.
       const nearMs = scale.ms(scale.at(ms) + 8 / (width - left)) - ms
       let leastMs = Infinity
-      if (row !== undefined)
-        events.forEach((one, index) => {
-          const awayMs = Math.abs(one.atMs - ms)
-          if (
-            one.kind >= (START as number) ||
-            one.atMs > ms + nearMs ||
-            awayMs > leastMs ||
-            !row.members.includes(one.subject) ||
-            panels[row.panel]?.includes(one.observer) !== true
-          )
-            return
-          leastMs = awayMs
-          nearest = index
-        })
+      if (row !== undefined) events.forEach((one, index) => {
+        const awayMs = Math.abs(one.atMs - ms)
+        if (one.kind >= (START as number) || one.atMs > ms + nearMs || awayMs > leastMs || !row.members.includes(one.subject) || panels[row.panel]?.includes(one.observer) !== true) return
+        leastMs = awayMs
+        nearest = index
+      })
       if (nearest === undefined) moveTo(ms, !pinned)
       else moveTo(leastMs <= nearMs ? (events[nearest]?.atMs ?? ms) : ms, true, nearest)
     })
@@ -549,20 +441,9 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     if ((key === 'Home' || key === 'End') && target.closest('.plot') === null) return
     // Changes that follow one another closely are one press of the key.
     const [earlier, later] = [scale.at(nowMs) - 1 / 400, scale.at(nowMs) + 1 / 400]
-    const moments = [
-      0,
-      ...events.map(({ atMs }) => atMs),
-      ...facts.map(({ fromMs }) => fromMs),
-      ...[...data.said, ...data.marks].map(({ atMs }) => atMs),
-      ...data.terms.map(({ fromMs }) => fromMs),
-      ...[...data.busy, ...data.indirect].flatMap(({ fromMs, toMs }) => [fromMs, Math.min(toMs, endMs)]),
-      endMs,
-    ].sort((one, other) => one - other)
+    const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...[...data.said, ...data.marks].map(({ atMs }) => atMs), ...data.terms.map(({ fromMs }) => fromMs), ...[...data.busy, ...data.indirect].flatMap(({ fromMs, toMs }) => [fromMs, Math.min(toMs, endMs)]), endMs].sort((one, other) => one - other)
     const moves: Readonly<Record<string, () => number | undefined>> = {
-      ArrowRight: () => moments.find((ms) => scale.at(ms) >= later),
-      ArrowLeft: () => moments.findLast((ms) => scale.at(ms) <= earlier),
-      Home: () => 0,
-      End: () => endMs,
+      ArrowRight: () => moments.find((ms) => scale.at(ms) >= later), ArrowLeft: () => moments.findLast((ms) => scale.at(ms) <= earlier), Home: () => 0, End: () => endMs,
     }
     const move = moves[key]
     if (move === undefined && key !== 'Escape') return

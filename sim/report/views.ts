@@ -32,24 +32,14 @@ export class Views {
 
   /** Applies the events until then, this time included. */
   advance(untilMs: number): void {
-    for (
-      let event = this.#events[this.next];
-      event !== undefined && event.atMs <= untilMs;
-      event = this.#events[++this.next]
-    )
-      this.#apply(event)
+    for (let event = this.#events[this.next]; event !== undefined && event.atMs <= untilMs; event = this.#events[++this.next]) this.#apply(event)
   }
 
   /** Whether somebody who knows all would see it so; undefined where nobody can say: of and about processes that stand still. */
   isRight(observer: number, subject: number, { sides, still }: Fact): boolean | undefined {
-    if (observer === subject || this.up[observer] === 0 || still.includes(observer) || still.includes(subject))
-      return undefined
+    if (observer === subject || this.up[observer] === 0 || still.includes(observer) || still.includes(subject)) return undefined
     const [from, to] = [this.#hosts[observer], this.#hosts[subject]]
-    const isThere =
-      this.up[subject] === 1 &&
-      sides[observer] === sides[subject] &&
-      from?.cluster === to?.cluster &&
-      to?.observes === false
+    const isThere = this.up[subject] === 1 && sides[observer] === sides[subject] && from?.cluster === to?.cluster && to?.observes === false
     return this.seen[observer * this.up.length + subject] === (isThere ? 1 : 0)
   }
 
@@ -96,15 +86,13 @@ export class TimeScale {
 
   /** Where a time is drawn, from 0 to 1. */
   at(ms: number): number {
-    const { fromMs, toMs, from, to } =
-      this.stretches.find((one) => ms <= one.toMs) ?? (this.stretches.at(-1) as Stretch)
+    const { fromMs, toMs, from, to } = this.stretches.find((one) => ms <= one.toMs) ?? this.stretches.at(-1) as Stretch
     return from + ((ms - fromMs) / (toMs - fromMs)) * (to - from)
   }
 
   /** The time that is drawn there. */
   ms(part: number): number {
-    const { fromMs, toMs, from, to } =
-      this.stretches.find((one) => part <= one.to) ?? (this.stretches.at(-1) as Stretch)
+    const { fromMs, toMs, from, to } = this.stretches.find((one) => part <= one.to) ?? this.stretches.at(-1) as Stretch
     return fromMs + ((part - from) / (to - from)) * (toMs - fromMs)
   }
 }

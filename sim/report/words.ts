@@ -9,11 +9,7 @@ export function hostsText(names: readonly string[], most = 3): string {
     if (run !== undefined && follows(run.at(-1) ?? '', name)) run.push(name)
     else runs.push([name])
   }
-  const parts = runs.flatMap((run) =>
-    run.length > 2
-      ? [{ text: `${run[0]} to ${run.at(-1)}`, hosts: run.length }]
-      : run.map((text) => ({ text, hosts: 1 })),
-  )
+  const parts = runs.flatMap((run) => (run.length > 2 ? [{ text: `${run[0]} to ${run.at(-1)}`, hosts: run.length }] : run.map((text) => ({ text, hosts: 1 }))))
   if (parts.length <= most) return enumerated(parts.map(({ text }) => text))
   const shown = parts.slice(0, most - 1)
   const rest = names.length - shown.reduce((sum, { hosts }) => sum + hosts, 0)
@@ -28,13 +24,10 @@ function follows(one: string, other: string): boolean {
 
 /** A sentence in which `m4, m5, m6 and m7` is `m4 to m7`: a cluster may have hundreds of members. After `from` or `to`, a range gets brackets. */
 export function shortened(sentence: string): string {
-  return sentence.replaceAll(
-    /\b(from |to )?(m\d+(?:(?:, | and )m\d+){3,})/g,
-    (_, preposition: string | undefined, row: string) => {
-      const hosts = hostsText(row.match(/m\d+/g) ?? [], Infinity)
-      return preposition === undefined ? hosts : `${preposition}(${hosts})`
-    },
-  )
+  return sentence.replaceAll(/\b(from |to )?(m\d+(?:(?:, | and )m\d+){3,})/g, (_, preposition: string | undefined, row: string) => {
+    const hosts = hostsText(row.match(/m\d+/g) ?? [], Infinity)
+    return preposition === undefined ? hosts : `${preposition}(${hosts})`
+  })
 }
 
 export function durationText(ms: number): string {

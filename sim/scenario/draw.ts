@@ -36,8 +36,7 @@ function refuseWrong(seed: unknown, constraints: unknown): void {
   seedCheck(seed, 'seed', problems)
   constraintsCheck(constraints, '', problems)
   if (problems.length === 0) problems.push(...clientProblems(constraints as Constraints))
-  if (problems.length > 0)
-    throw new SimulationError('SIMULATION_OPTIONS', `no scenario can be generated: ${problems.join('; ')}`)
+  if (problems.length > 0) throw new SimulationError('SIMULATION_OPTIONS', `no scenario can be generated: ${problems.join('; ')}`)
 }
 
 /** The sizes that are drawn unless somebody asks for others. */
@@ -79,16 +78,9 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   refuseWrong(seed, named)
   const constraints = { ...named, faults: named.faults && faultKinds(named.faults) }
   const omitsOneWayCuts = named.faults?.includes('partition') === true && !named.faults.includes('cut')
-  const {
-    membersAtMost = MOST,
-    membersAtLeast = Math.min(FEWEST, membersAtMost),
-    lengthAtMostMs = LONGEST_SCALED_MS,
-  } = constraints
+  const { membersAtMost = MOST, membersAtLeast = Math.min(FEWEST, membersAtMost), lengthAtMostMs = LONGEST_SCALED_MS } = constraints
   if (membersAtMost < membersAtLeast) {
-    throw new SimulationError(
-      'SIMULATION_OPTIONS',
-      `membersAtLeast must not exceed membersAtMost; got ${membersAtLeast} and ${membersAtMost}`,
-    )
+    throw new SimulationError('SIMULATION_OPTIONS', `membersAtLeast must not exceed membersAtMost; got ${membersAtLeast} and ${membersAtMost}`)
   }
   if (constraints.clients !== undefined && (constraints.calls ?? []).length === 0) {
     throw new SimulationError('SIMULATION_OPTIONS', 'clients needs calls, the payloads that they send')
@@ -105,25 +97,14 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   const settings = drawSettings(seed, constraints.profiles)
   const scale = scaleOf(settings)
   const lengthMs = Math.min(lengthAtMostMs, drawLength(new Dice(seed, 'length'), members, scale))
-  const plan: Plan = {
-    seed,
-    members,
-    scale,
-    kinds: drawKinds(seed, constraints.faults, hasService),
-    lengthMs,
-    namesakes: constraints.namesakes ?? true,
-    moments: constraints.moments ?? [],
-    hasService,
-    omitsOneWayCuts,
-  }
+  const plan: Plan = { seed, members, scale, kinds: drawKinds(seed, constraints.faults, hasService), lengthMs, namesakes: constraints.namesakes ?? true, moments: constraints.moments ?? [], hasService, omitsOneWayCuts }
   const { network, steps: changes } = drawNetwork(plan, settings)
   const drawn = drawFaults(plan)
   const faults = plan.kinds.has('late-network') ? drawn : drawn.filter((step) => !isLateNetwork(step, drawn))
   const { steps: blocks, ...threading } = drawBlockedServices(plan, constraints.faults?.length === 1)
   // The port of an ended process refuses. That is always on, except when `faults` is given without `refused`.
   const isSilent = constraints.faults?.includes('refused') === false
-  const { sealed = (constraints.faults ?? FAULT_KINDS).includes('stranger') && new Dice(seed, 'sealed').chance(0.5) } =
-    constraints
+  const { sealed = (constraints.faults ?? FAULT_KINDS).includes('stranger') && new Dice(seed, 'sealed').chance(0.5) } = constraints
   const marks = { ...(sealed ? { sealed } : {}), ...(isSilent ? { silentPorts: true } : {}) }
   const cluster = { settings, ...threading, ...jumbo, ...marks, network, ...drawMachines(plan) }
   return assemble(plan, { ...cluster, steps: [...changes, ...faults, ...blocks] }, { ...constraints, ...application })
@@ -131,11 +112,7 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
 
 /** A few seeds get a scenario that isolates one situation. A new kind goes last, so that the others keep their seeds. */
 function drawSpecial(seed: number, limits: Limits): Omit<Scenario, 'seed'> | undefined {
-  return (
-    drawLoad(new Dice(seed, 'load'), limits) ??
-    drawBrokenLinks(new Dice(seed, 'broken links'), limits) ??
-    drawLateReplies(new Dice(seed, 'late replies'), limits)
-  )
+  return drawLoad(new Dice(seed, 'load'), limits) ?? drawBrokenLinks(new Dice(seed, 'broken links'), limits) ?? drawLateReplies(new Dice(seed, 'late replies'), limits)
 }
 
 /** The share of scenarios without a service whose members send large datagrams. */
@@ -167,11 +144,8 @@ function drawMembers(dice: Dice, atLeast: number, atMost: number, hasService: bo
 }
 
 function drawSize(dice: Dice, atLeast: number, atMost: number): number {
-  const sizes = SIZES.map((size) => ({
-    share: size.share,
-    atLeast: Math.max(atLeast, size.atLeast),
-    atMost: Math.min(atMost, size.atMost),
-  })).filter((size) => size.atLeast <= size.atMost)
+  const sizes = SIZES.map((size) => ({ share: size.share, atLeast: Math.max(atLeast, size.atLeast), atMost: Math.min(atMost, size.atMost) }))
+    .filter((size) => size.atLeast <= size.atMost)
   let share = (dice.whole(1, 1000) / 1000) * sizes.reduce((sum, size) => sum + size.share, 0)
   const size = sizes.find((one) => (share -= one.share) <= 0) ?? sizes[0]
   return size === undefined ? atMost : dice.whole(size.atLeast, size.atMost)
@@ -186,11 +160,7 @@ function drawLength(dice: Dice, members: number, scale: number): number {
  * A service that is to be tried with one kind has that in each scenario, as there are no others to be shown alone. Scenarios for members alone
  * are found again by their seeds, so there it is masked like any other.
  */
-function drawKinds(
-  seed: number,
-  allowed: readonly FaultKind[] = COMMON_FAULTS,
-  hasService: boolean,
-): ReadonlySet<FaultKind> {
+function drawKinds(seed: number, allowed: readonly FaultKind[] = COMMON_FAULTS, hasService: boolean): ReadonlySet<FaultKind> {
   if (hasService && allowed.length === 1) return new Set(allowed)
   return new Set(allowed.filter((kind) => !new Dice(seed, 'mask', kind).chance(MASKED)))
 }

@@ -51,18 +51,12 @@ interface LinkFault {
 /** The faults that links have, besides their latency. */
 export const LINK_FAULTS: readonly LinkFault[] = [
   { kind: 'loss', options: { loss: span(0.01, 0.4, 0.01) } },
-  {
-    kind: 'burst',
-    options: { bursts: { begin: span(0.002, 0.05, 0.002), end: span(0.05, 0.5, 0.05), loss: span(0.5, 1, 0.1) } },
-  },
+  { kind: 'burst', options: { bursts: { begin: span(0.002, 0.05, 0.002), end: span(0.05, 0.5, 0.05), loss: span(0.5, 1, 0.1) } } },
   { kind: 'duplication', options: { duplication: span(0.01, 0.3, 0.01) } },
   { kind: 'reordering', options: { reordering: { chance: span(0.01, 0.3, 0.01), byMs: span(1, 200, 1) } } },
   { kind: 'corruption', options: { corruption: span(0.01, 0.1, 0.01) } },
   { kind: 'spike', options: { spikes: { chance: span(0.005, 0.05, 0.005), ms: span(50, 2000, 50) } } },
-  {
-    kind: 'slow-pair',
-    options: { slowPairs: { share: span(0.05, 0.5, 0.05), factor: span(1, 20, 1), addMs: span(0, 400, 10) } },
-  },
+  { kind: 'slow-pair', options: { slowPairs: { share: span(0.05, 0.5, 0.05), factor: span(1, 20, 1), addMs: span(0, 400, 10) } } },
   { kind: 'bandwidth', options: { bytesPerSecond: span(500, 20_000, 500), queueBytes: span(1500, 30_000, 500) } },
   { kind: 'mtu', options: { mtu: span(100, 1400, 20) } },
 ]

@@ -76,9 +76,7 @@ export class Agreement {
   /** One line for each of the first few observers that differ. */
   why(): string {
     const running = this.#hosts.filter((host) => host.running)
-    const lines = running
-      .map((observer) => describe(observer, this.#hosts, this.#isRecent))
-      .filter((line) => line !== undefined)
+    const lines = running.map((observer) => describe(observer, this.#hosts, this.#isRecent)).filter((line) => line !== undefined)
     if (lines.length === 0) return `all ${running.length} running hosts see exactly one another`
     const shown = lines.slice(0, LINES_AT_MOST - 1)
     if (lines.length > shown.length) shown.push(`and ${lines.length - shown.length} more hosts with other views`)
@@ -87,12 +85,8 @@ export class Agreement {
 
   #refreshSubjects(): void {
     const hosts = this.#hosts
-    const isCurrent =
-      hosts.length === this.#subjects.length &&
-      this.#subjects.every(
-        ({ host, running, self }, index) =>
-          host === hosts[index] && host.running === running && host.cluster.self === self,
-      )
+    const isCurrent = hosts.length === this.#subjects.length
+      && this.#subjects.every(({ host, running, self }, index) => host === hosts[index] && host.running === running && host.cluster.self === self)
     if (isCurrent) return
     this.#subjects = hosts.map((host) => ({ host, running: host.running, self: host.cluster.self }))
     this.#memberCount = new Set(hosts.filter(isMember).map(({ cluster }) => cluster.self.name)).size
@@ -123,11 +117,7 @@ export class Agreement {
 
   #differs(observer: HostView | undefined, index: number): boolean {
     const subject = this.#hosts[index]
-    return (
-      observer?.running === true &&
-      subject !== undefined &&
-      difference(observer, subject, this.#hosts, this.#isRecent) !== undefined
-    )
+    return observer?.running === true && subject !== undefined && difference(observer, subject, this.#hosts, this.#isRecent) !== undefined
   }
 }
 
@@ -144,21 +134,13 @@ function isMember({ running, observes }: HostView): boolean {
 }
 
 /** What the observer has wrong about the subject. A namesake of the subject is not the subject. */
-function difference(
-  observer: HostView,
-  subject: HostView,
-  hosts: readonly HostView[],
-  isRecent: MetadataTest,
-): Difference | undefined {
+function difference(observer: HostView, subject: HostView, hosts: readonly HostView[], isRecent: MetadataTest): Difference | undefined {
   const self = subject.cluster.self
   if (isMember(subject) && observer !== subject && isNamesake(observer, subject)) return undefined
   const held = observer.cluster.member(self.name)
   if (!isMember(subject)) return held?.instance === self.instance ? 'still holds' : undefined
   if (held === undefined) return 'lacks'
-  if (held.instance !== self.instance)
-    return hosts.some((host) => isNamesake(host, subject) && isOlder(host, subject))
-      ? undefined
-      : 'holds an older instance of'
+  if (held.instance !== self.instance) return hosts.some((host) => isNamesake(host, subject) && isOlder(host, subject)) ? undefined : 'holds an older instance of'
   if (held.state !== 'alive') return 'suspects'
   if (held.address !== self.address) return 'holds an older address of'
   return holdsMetadata(held, subject, isRecent) ? undefined : 'holds older metadata of'
@@ -185,9 +167,7 @@ function describe(observer: HostView, hosts: readonly HostView[], isRecent: Meta
   for (const subject of hosts) {
     const kind = difference(observer, subject, hosts, isRecent)
     if (kind === undefined) continue
-    const name = isMember(subject)
-      ? subject.name
-      : `${subject.name} (${subject.running ? 'observes' : subject.condition})`
+    const name = isMember(subject) ? subject.name : `${subject.name} (${subject.running ? 'observes' : subject.condition})`
     found.set(kind, [...(found.get(kind) ?? []), name])
   }
   const strangers = strangersOf(observer, hosts)

@@ -72,13 +72,7 @@ export class Tape {
     this.#packets++
     this.#bytes += bytes.length
     if (this.#datagrams.length >= MOST_TAPED && this.#handlers.length === 0) return
-    const datagram = {
-      atMs,
-      from: addressText(from),
-      to: addressText(to),
-      bytes: new Uint8Array(bytes),
-      kind: packetKind(bytes),
-    }
+    const datagram = { atMs, from: addressText(from), to: addressText(to), bytes: new Uint8Array(bytes), kind: packetKind(bytes) }
     if (this.#datagrams.length < MOST_TAPED) this.#datagrams.push(datagram)
     for (const handler of this.#handlers) this.#guard(() => handler(datagram))
   }
@@ -152,9 +146,7 @@ export class Stranger {
    * Records the datagrams that hosts send from now on, whether they arrive or not; with `from` and `to` only those that these hosts send,
    * and those to these. What goes over connections, such as HTTP, is not recorded.
    */
-  record(
-    links: { readonly from?: readonly string[] | undefined; readonly to?: readonly string[] | undefined } = {},
-  ): Tape {
+  record(links: { readonly from?: readonly string[] | undefined; readonly to?: readonly string[] | undefined } = {}): Tape {
     checkArguments('record', { links })
     const { network, scheduler, machines, guard } = this.#world
     const [senders, receivers] = [links.from, links.to].map((names) => names && new Set(machines(names)))

@@ -19,19 +19,13 @@ import type { Simulation } from './simulation.ts'
  * @param make Makes the simulation: with the same options each time, and not yet run.
  * @param play Gives it commands and lets time pass.
  */
-export async function playTwice<S, M, D = unknown, P = unknown, V = unknown>(
-  make: () => Simulation<S, M, D, P, V>,
-  play: (sim: Simulation<S, M, D, P, V>) => Promise<void>,
-): Promise<string> {
+export async function playTwice<S, M, D = unknown, P = unknown, V = unknown>(make: () => Simulation<S, M, D, P, V>, play: (sim: Simulation<S, M, D, P, V>) => Promise<void>): Promise<string> {
   const traces = new TwoTraces()
   const first = await played(make, play, (line) => traces.first(line))
   const again = await played(make, play, (line) => traces.second(line))
   if (first.hash === again.hash) return first.hash
   const where = traces.where(first.draws, again.draws)
-  throw new SimulationError(
-    'SIMULATION_DIFFERS',
-    `the run is not the same twice (${first.hash}, then ${again.hash}); they differ ${where}`,
-  )
+  throw new SimulationError('SIMULATION_DIFFERS', `the run is not the same twice (${first.hash}, then ${again.hash}); they differ ${where}`)
 }
 
 interface Played {
@@ -39,11 +33,7 @@ interface Played {
   readonly draws: readonly string[]
 }
 
-async function played<S, M, D, P, V>(
-  make: () => Simulation<S, M, D, P, V>,
-  play: (sim: Simulation<S, M, D, P, V>) => Promise<void>,
-  line: (line: string) => void,
-): Promise<Played> {
+async function played<S, M, D, P, V>(make: () => Simulation<S, M, D, P, V>, play: (sim: Simulation<S, M, D, P, V>) => Promise<void>, line: (line: string) => void): Promise<Played> {
   const sim = make()
   await using _ended = sim
   sim.on('trace', line)
@@ -72,23 +62,19 @@ export class TwoTraces {
   first(line: string): void {
     if (this.#lines.length < MOST_LINES) this.#lines.push(line)
     const [, operation] = line.split(UNSEEDED)
-    if (operation !== undefined && !this.#causes.has(operation) && this.#causes.size < MOST_CAUSES)
-      this.#causes.set(operation, line)
+    if (operation !== undefined && !this.#causes.has(operation) && this.#causes.size < MOST_CAUSES) this.#causes.set(operation, line)
   }
 
   second(line: string): void {
     const expected = this.#lines[this.#count]
-    if (this.#difference === undefined && expected !== undefined && expected !== line)
-      this.#difference = differing(this.#count, expected, line)
+    if (this.#difference === undefined && expected !== undefined && expected !== line) this.#difference = differing(this.#count, expected, line)
     this.#count++
   }
 
   /** For two runs with different hashes: where they differ, to follow "they differ". The arguments come from `drawLines`. */
   where(firstDraws: readonly string[], secondDraws: readonly string[]): string {
-    const missing =
-      this.#count < this.#lines.length ? differing(this.#count, this.#lines[this.#count], undefined) : undefined
-    const place =
-      this.#difference ?? missing ?? differingDraw(firstDraws, secondDraws) ?? `only after line ${this.#lines.length}`
+    const missing = this.#count < this.#lines.length ? differing(this.#count, this.#lines[this.#count], undefined) : undefined
+    const place = this.#difference ?? missing ?? differingDraw(firstDraws, secondDraws) ?? `only after line ${this.#lines.length}`
     return place + this.causes
   }
 
@@ -109,12 +95,8 @@ function differing(index: number, first: string | undefined, second: string | un
 
 /** Undefined if every stream gave the same number of words in both runs. */
 function differingDraw(first: readonly string[], second: readonly string[]): string | undefined {
-  const index = Array.from({ length: Math.max(first.length, second.length) }).findIndex(
-    (_, at) => first[at] !== second[at],
-  )
-  return index === -1
-    ? undefined
-    : `in no recorded trace line, but in the random numbers that were drawn:${versus(first[index], second[index])}`
+  const index = Array.from({ length: Math.max(first.length, second.length) }).findIndex((_, at) => first[at] !== second[at])
+  return index === -1 ? undefined : `in no recorded trace line, but in the random numbers that were drawn:${versus(first[index], second[index])}`
 }
 
 function versus(first: string | undefined, second: string | undefined): string {

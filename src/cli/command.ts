@@ -11,16 +11,7 @@ import { parseDuration } from '../input/duration.ts'
 import type { Surroundings } from '../surroundings.ts'
 import type { Output } from './text.ts'
 
-export type Status =
-  | 'passed'
-  | 'safety'
-  | 'unreached'
-  | 'usage'
-  | 'liveness'
-  | 'crash'
-  | 'unproven'
-  | 'hash'
-  | 'interrupted'
+export type Status = 'passed' | 'safety' | 'unreached' | 'usage' | 'liveness' | 'crash' | 'unproven' | 'hash' | 'interrupted'
 
 /** The exit status for each result, and when it is given. */
 export const STATUSES: Readonly<Record<Status, { readonly code: number; readonly when: string }>> = {
@@ -72,9 +63,7 @@ type One<A extends Argument> = A extends { readonly read: (text: string) => infe
 /** What a command line says, by argument. */
 export type Values<T extends Table> = {
   readonly [Name in keyof T]: T[Name] extends { readonly form: string }
-    ? T[Name] extends { readonly repeats: true }
-      ? readonly One<T[Name]>[]
-      : One<T[Name]> | undefined
+    ? T[Name] extends { readonly repeats: true } ? readonly One<T[Name]>[] : One<T[Name]> | undefined
     : boolean
 }
 
@@ -92,8 +81,7 @@ export interface Command<T extends Table = Table> {
 
 /** A command whose function gets what the table makes of the words. */
 export function command<const T extends Table>(
-  about: Omit<Command<T>, 'run'>,
-  run: (values: Values<T>, console: Console, operands: readonly string[]) => Promise<Status>,
+  about: Omit<Command<T>, 'run'>, run: (values: Values<T>, console: Console, operands: readonly string[]) => Promise<Status>,
 ): Command {
   return {
     ...about,
@@ -125,12 +113,7 @@ export function blaming<Result>(argument: string, act: () => Result): Result {
 
 function tokensOf(table: Table, words: readonly string[]) {
   const rows = Object.entries<Argument>(table)
-  const options = Object.fromEntries(
-    rows.map(([name, { form }]) => [
-      name,
-      { type: form === undefined ? 'boolean' : 'string', multiple: true } as const,
-    ]),
-  )
+  const options = Object.fromEntries(rows.map(([name, { form }]) => [name, { type: form === undefined ? 'boolean' : 'string', multiple: true } as const]))
   return parseArgs({ args: [...words], options, strict: false, tokens: true })
 }
 
@@ -143,38 +126,24 @@ function operandsOf(table: Table, words: readonly string[]): readonly string[] {
 export function parse<const T extends Table>(table: T, words: readonly string[], hasOperands = false): Values<T> {
   const rows = Object.entries<Argument>(table)
   const { tokens, values } = tokensOf(table, words)
-  const stray = tokens.find((token) =>
-    token.kind === 'option' ? !Object.hasOwn(table, token.name) : !hasOperands || token.kind !== 'positional',
-  )
+  const stray = tokens.find((token) => (token.kind === 'option' ? !Object.hasOwn(table, token.name) : !hasOperands || token.kind !== 'positional'))
   if (stray?.kind === 'positional') {
     const [meant] = rows.find(([, { extension }]) => extension !== undefined && stray.value.endsWith(extension)) ?? []
-    if (meant !== undefined)
-      throw new UsageError(`${stray.value}: is not recognized; did you mean --${meant} ${stray.value}?`)
+    if (meant !== undefined) throw new UsageError(`${stray.value}: is not recognized; did you mean --${meant} ${stray.value}?`)
   }
-  if (stray !== undefined)
-    throw notKnown(
-      words[stray.index] ?? '',
-      rows.map(([name]) => `--${name}`),
-    )
-  return Object.fromEntries(
-    rows.map(([name, argument]) => [name, valueOf(name, argument, [values[name] ?? []].flat())]),
-  ) as Values<T>
+  if (stray !== undefined) throw notKnown(words[stray.index] ?? '', rows.map(([name]) => `--${name}`))
+  return Object.fromEntries(rows.map(([name, argument]) => [name, valueOf(name, argument, [values[name] ?? []].flat())])) as Values<T>
 }
 
 /** `given`: all texts of the argument, in their order; true stands for one without a text. */
-function valueOf(
-  name: string,
-  { form, example, repeats, verbatim, read = String }: Argument,
-  given: readonly (string | boolean)[],
-): unknown {
+function valueOf(name: string, { form, example, repeats, verbatim, read = String }: Argument, given: readonly (string | boolean)[]): unknown {
   if (given.length > 1 && repeats !== true) throw new UsageError(`--${name}: is given twice`)
   if (form === undefined) {
     if (typeof given[0] === 'string') throw new UsageError(`--${name}=${given[0]}: --${name} takes no value`)
     return given.length > 0
   }
   const values = given.map((text) => {
-    if (typeof text !== 'string' || (text.startsWith('--') && verbatim !== true))
-      throw new UsageError(`--${name}: needs a value, such as --${name} ${example}`)
+    if (typeof text !== 'string' || (text.startsWith('--') && verbatim !== true)) throw new UsageError(`--${name}: needs a value, such as --${name} ${example}`)
     return blaming(`--${name} ${text}`, () => read(text))
   })
   return repeats === true ? values : values[0]
@@ -184,9 +153,7 @@ function valueOf(
 export function notKnown(word: string, known: readonly string[]): UsageError {
   const typed = word.replace(/=[^]*/, '')
   const near = nearest(typed, known)
-  return new UsageError(
-    `${word}: is not recognized; ${near === undefined ? `use one of ${known.join(', ')}` : `did you mean ${near}?`}`,
-  )
+  return new UsageError(`${word}: is not recognized; ${near === undefined ? `use one of ${known.join(', ')}` : `did you mean ${near}?`}`)
 }
 
 /** The data that a text stands for: `5%` is 0.05, `20ms` is 20, `1..5` is both ends; anything else is JSON, or a word. */
@@ -221,7 +188,6 @@ export function whole(atLeast: number, atMost: number): (text: string) => number
 /** Reads `3..64`; one number alone is both ends. */
 export function range(text: string): readonly [first: number, last: number] {
   const [first, last = first] = [data(text)].flat()
-  if (Number.isSafeInteger(first) && Number.isSafeInteger(last) && Number(first) <= Number(last))
-    return [Number(first), Number(last)]
+  if (Number.isSafeInteger(first) && Number.isSafeInteger(last) && Number(first) <= Number(last)) return [Number(first), Number(last)]
   throw new UsageError('must be a whole number or a range of them, such as 1..1000')
 }

@@ -11,9 +11,7 @@ function interruption(): AbortSignal {
 /** Runs the program with the words of this process, which is called `name`, and sets its exit status. */
 export async function runInProcess(program: Program, name: string): Promise<void> {
   // A reader that closes the pipe early, as `head` does, has what it wants.
-  process.stdout.on('error', (error: NodeJS.ErrnoException) =>
-    process.exit(STATUSES[error.code === 'EPIPE' ? 'passed' : 'crash'].code),
-  )
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(STATUSES[error.code === 'EPIPE' ? 'passed' : 'crash'].code))
   const status = await runProgram(program, process.argv.slice(2), {
     output: process.stdout,
     errors: process.stderr,

@@ -40,8 +40,7 @@ async function runCommand(program: Program, [first, ...words]: readonly string[]
     return 'passed'
   }
   const topic = fixedWord(words[0], Object.keys(program.commands))
-  if (name === 'help' && topic !== undefined && Object.hasOwn(program.commands, topic))
-    return runCommand(program, [...words, '--help'], console)
+  if (name === 'help' && topic !== undefined && Object.hasOwn(program.commands, topic)) return runCommand(program, [...words, '--help'], console)
   if (name === undefined || name === 'help' || isHelp(name)) {
     print(console.output, generalHelp(program, console.program, width))
     return name === undefined ? 'usage' : 'passed'
@@ -77,27 +76,17 @@ function generalHelp({ what, commands, statuses }: Program, program: string, wid
   ]
 }
 
-function commandHelp(
-  called: string,
-  { what, example, table, operands }: Command,
-  width: number,
-  hint = '',
-): readonly string[] {
+function commandHelp(called: string, { what, example, table, operands }: Command, width: number, hint = ''): readonly string[] {
   return [
     ...wrapped(what, width),
     '',
     ...(operands === undefined ? [] : [`  ${operands.form}`, ...wrapped(`      ${operands.what}`, width)]),
-    ...Object.entries<Argument>({ ...table, help: { what: 'prints this help' } }).flatMap(
-      ([name, { form, what, example, repeats }]) => [
-        ...wrapped(`  --${name}${form === undefined ? '' : ` ${form}`}${repeats === true ? ' ...' : ''}`, width, 4),
-        ...wrapped(`      ${what}${example === undefined ? '' : ` (example: ${example})`}`, width),
-      ],
-    ),
+    ...Object.entries<Argument>({ ...table, help: { what: 'prints this help' } }).flatMap(([name, { form, what, example, repeats }]) => [
+      ...wrapped(`  --${name}${form === undefined ? '' : ` ${form}`}${repeats === true ? ' ...' : ''}`, width, 4),
+      ...wrapped(`      ${what}${example === undefined ? '' : ` (example: ${example})`}`, width),
+    ]),
     '',
-    ...wrapped(
-      `Arguments marked ... can be repeated. Durations need a unit: 500ms, 1m30s, 2h. ${hint}`.trimEnd(),
-      width,
-    ),
+    ...wrapped(`Arguments marked ... can be repeated. Durations need a unit: 500ms, 1m30s, 2h. ${hint}`.trimEnd(), width),
     '',
     ...wrapped(`Example: ${called} ${example}`, width, 2),
   ]

@@ -23,11 +23,7 @@ export const ROLLCALL: Program = {
       table: {},
       hasOwnHelp: true,
       // Loaded only for this command, as it is much larger than the rest.
-      run: async (words, console) =>
-        runProgram((await import('../../sim/cli/program.ts')).SIMULATOR, words, {
-          ...console,
-          program: `${console.program} sim`,
-        }),
+      run: async (words, console) => runProgram((await import('../../sim/cli/program.ts')).SIMULATOR, words, { ...console, program: `${console.program} sim` }),
     },
   },
   statuses: ['passed', 'unreached', 'usage', 'liveness', 'crash'],

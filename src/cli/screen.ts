@@ -43,30 +43,16 @@ const HEAD = ['name', 'state', 'returned', 'round trip', 'up', 'address']
 
 function fitting(rows: readonly (readonly string[])[], width: number): readonly string[] {
   const lines = columns(rows, 2)
-  return cellsOf(lines[0] ?? '') <= width || (rows[0] ?? []).length <= 2
-    ? lines
-    : fitting(
-        rows.map((row) => row.slice(0, -1)),
-        width,
-      )
+  return cellsOf(lines[0] ?? '') <= width || (rows[0] ?? []).length <= 2 ? lines : fitting(rows.map((row) => row.slice(0, -1)), width)
 }
 
 /** Members with trouble come first, then those that return most often. */
 function byTrouble(one: Watched, other: Watched): number {
-  return (
-    (other.trouble?.atMs ?? 0) - (one.trouble?.atMs ?? 0) ||
-    other.returns - one.returns ||
-    (other.removal?.atMs ?? 0) - (one.removal?.atMs ?? 0) ||
-    (one.name < other.name ? -1 : 1)
-  )
+  return (other.trouble?.atMs ?? 0) - (one.trouble?.atMs ?? 0) || other.returns - one.returns || (other.removal?.atMs ?? 0) - (one.removal?.atMs ?? 0) || (one.name < other.name ? -1 : 1)
 }
 
 /** At most `height` lines of at most `width` cells. */
-export function screenLines(
-  { members, happened, sinceMs, nowMs }: Screen,
-  width: number,
-  height: number,
-): readonly string[] {
+export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width: number, height: number): readonly string[] {
   const living = members.filter(({ isGone }) => !isGone)
   const suspects = living.filter(({ trouble }) => trouble !== undefined).length
   const latest = happened.slice(-Math.min(MOST_HAPPENED, Math.max(1, Math.floor(height / 3))))
@@ -74,29 +60,15 @@ export function screenLines(
   const sorted = members.toSorted(byTrouble)
   const shown = sorted.slice(0, sorted.length > room ? room - 1 : room)
   const ago = (atMs: number): string => `${duration(1000 * Math.round((nowMs - atMs) / 1000))} ago`
-  const calm = (busy: Watched['busy'], indirect: Watched['indirect'], removal: Watched['removal']): string =>
-    `${busy ? 'busy' : 'alive'}${indirect ? ', indirect' : ''}${removal === undefined ? '' : ` (${removal.what}, ${ago(removal.atMs)})`}`
-  const rows = fitting(
-    [
-      HEAD,
-      ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, removal, busy, indirect, isGone }) => [
-        cut(escaped(name), 24),
-        trouble === undefined ? calm(busy, indirect, removal) : `${trouble.what}, ${ago(trouble.atMs)}`,
-        returns === 0 ? '' : `${returns}×`,
-        roundTripMs === undefined ? '' : duration(roundTripMs),
-        isGone ? '' : duration(Math.max(0, nowMs - startedAtMs)),
-        address,
-      ]),
-    ],
-    width,
-  )
+  const calm = (busy: Watched['busy'], indirect: Watched['indirect'], removal: Watched['removal']): string => `${busy ? 'busy' : 'alive'}${indirect ? ', indirect' : ''}${removal === undefined ? '' : ` (${removal.what}, ${ago(removal.atMs)})`}`
+  const rows = fitting([HEAD, ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, removal, busy, indirect, isGone }) => [
+    cut(escaped(name), 24), trouble === undefined ? calm(busy, indirect, removal) : `${trouble.what}, ${ago(trouble.atMs)}`,
+    returns === 0 ? '' : `${returns}×`, roundTripMs === undefined ? '' : duration(roundTripMs), isGone ? '' : duration(Math.max(0, nowMs - startedAtMs)), address,
+  ])], width)
   const lines = [
     `${counted(living.length, 'member')}${suspects === 0 ? '' : `, ${suspects} suspected`}; watched for ${duration(nowMs - sinceMs)}. Ctrl-C ends.`,
-    '',
-    ...rows,
-    ...(sorted.length > shown.length ? [`and ${counted(sorted.length - shown.length, 'other')}`] : []),
-    '',
-    ...latest.map(({ atMs, text, showsAge }) => `${clock(atMs)}  ${text}${showsAge ? `  ${ago(atMs)}` : ''}`),
+    '', ...rows, ...(sorted.length > shown.length ? [`and ${counted(sorted.length - shown.length, 'other')}`] : []),
+    '', ...latest.map(({ atMs, text, showsAge }) => `${clock(atMs)}  ${text}${showsAge ? `  ${ago(atMs)}` : ''}`),
   ]
   return lines.map((line) => cut(line.trimEnd(), width)).slice(0, height)
 }

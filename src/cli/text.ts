@@ -39,11 +39,7 @@ const FIRM = / (?=(?:ms|s|min|h|%)(?!\w))/g
 
 /** Breaks each line of a text that is longer than `width`. What follows is indented by `hang` more than the line itself. */
 export function wrapped(text: string, width: number, hang = 0): readonly string[] {
-  return text
-    .replaceAll(FIRM, '\u00a0')
-    .split('\n')
-    .flatMap((line) => broken(line, width, hang))
-    .map((line) => line.replaceAll('\u00a0', ' '))
+  return text.replaceAll(FIRM, '\u00a0').split('\n').flatMap((line) => broken(line, width, hang)).map((line) => line.replaceAll('\u00a0', ' '))
 }
 
 function broken(line: string, width: number, hang: number): readonly string[] {
@@ -59,20 +55,15 @@ function broken(line: string, width: number, hang: number): readonly string[] {
 /** A table whose first column, or the first `left`, are aligned left, and the others right. All rows have the same width. */
 export function columns(rows: readonly (readonly string[])[], left = 1): readonly string[] {
   const widths = (rows[0] ?? []).map((_, index) => Math.max(...rows.map((row) => cellsOf(row[index] ?? ''))))
-  return rows.map((row) =>
-    row
-      .map((cell, index) => {
-        const padding = ' '.repeat(Math.max(0, (widths[index] ?? 0) - cellsOf(cell)))
-        return index < left ? cell + padding : padding + cell
-      })
-      .join('  '),
-  )
+  return rows.map((row) => row.map((cell, index) => {
+    const padding = ' '.repeat(Math.max(0, (widths[index] ?? 0) - cellsOf(cell)))
+    return index < left ? cell + padding : padding + cell
+  }).join('  '))
 }
 
 /** A length of time in a suitable unit, with three digits: `250 ms`, `3.25 s`, `2 min`, `1.5 h`. */
 export function duration(ms: number): string {
-  const [size, unit] =
-    ms < 1000 ? [1, 'ms'] : ms < 120_000 ? [1000, 's'] : ms < 7_200_000 ? [60_000, 'min'] : [3_600_000, 'h']
+  const [size, unit] = ms < 1000 ? [1, 'ms'] : ms < 120_000 ? [1000, 's'] : ms < 7_200_000 ? [60_000, 'min'] : [3_600_000, 'h']
   return `${Number((ms / size).toPrecision(3))} ${unit}`
 }
 
@@ -107,10 +98,7 @@ const LAST_LINES_MS = 300_000
 export async function shownWhile<Result>(output: Output, text: () => string, work: Promise<Result>): Promise<Result> {
   if (output.isTTY !== true) return loggedWhile(output, text, work)
   // A wrapped line could not be written over, and some terminals wrap as soon as the last column is filled.
-  const timer = setInterval(
-    () => output.write(CLEAR_LINE + fittingStart(text(), (output.columns || Infinity) - 1)),
-    SHOWN_EVERY_MS,
-  )
+  const timer = setInterval(() => output.write(CLEAR_LINE + fittingStart(text(), (output.columns || Infinity) - 1)), SHOWN_EVERY_MS)
   try {
     return await work
   } finally {

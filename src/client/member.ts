@@ -53,34 +53,12 @@ export interface Member<M = unknown> {
  */
 const made = new WeakMap<object, Member<unknown>>()
 
-export function memberOf<M>(
-  known: Pick<Claim, 'name' | 'instance' | 'incarnation' | 'first' | 'address' | 'features'>,
-  state: MemberState,
-  metadata: M,
-  returns = 0,
-): Member<M> {
+export function memberOf<M>(known: Pick<Claim, 'name' | 'instance' | 'incarnation' | 'first' | 'address' | 'features'>, state: MemberState, metadata: M, returns = 0): Member<M> {
   const before = made.get(known)
-  if (
-    before !== undefined &&
-    before.state === state &&
-    before.returns === returns &&
-    Object.is(before.metadata, metadata)
-  )
-    return before as Member<M>
+  if (before !== undefined && before.state === state && before.returns === returns && Object.is(before.metadata, metadata)) return before as Member<M>
   const { name, instance, incarnation, address } = known
   const { host, port } = address
-  const fields = {
-    name,
-    instance,
-    host,
-    port,
-    address: addressText(address),
-    metadata,
-    state,
-    incarnation,
-    startedAtMs: startOf(known),
-    returns,
-  }
+  const fields = { name, instance, host, port, address: addressText(address), metadata, state, incarnation, startedAtMs: startOf(known), returns }
   const member = Object.freeze(saysBusy(known) ? { ...fields, busy: true } : fields)
   made.set(known, member)
   return member
@@ -93,10 +71,7 @@ export function forgetMember(known: Claim): void {
 }
 
 /** A copy of the member with something changed. */
-export function changed<M>(
-  member: Member<M>,
-  change: Partial<Pick<Member<M>, 'state' | 'metadata' | 'indirect'>>,
-): Member<M> {
+export function changed<M>(member: Member<M>, change: Partial<Pick<Member<M>, 'state' | 'metadata' | 'indirect'>>): Member<M> {
   return Object.freeze({ ...member, ...change })
 }
 
@@ -133,19 +108,7 @@ export function departedMembers(gone: readonly Gone[], now: number): readonly De
     const reason = state === 'left' && !saysEnded(claim) ? 'left' : 'failed'
     const saidSo = state === 'left'
     const hung = saysHung(claim) && { hung: true }
-    return Object.freeze({
-      name,
-      instance,
-      host,
-      port,
-      address: addressText(address),
-      incarnation,
-      reason,
-      saidSo,
-      ...hung,
-      forMs: now - heldSince,
-      returns,
-    } as const)
+    return Object.freeze({ name, instance, host, port, address: addressText(address), incarnation, reason, saidSo, ...hung, forMs: now - heldSince, returns } as const)
   })
   return Object.freeze(departed.sort((a, b) => (a.name < b.name ? -1 : 1)))
 }

@@ -27,21 +27,15 @@ export class Pending<Value> {
   #reject!: (reason: unknown) => void
 
   /** `late` makes the error for when the time is up. */
-  constructor(
-    surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>,
-    { signal, timeoutMs, unref, onRejected, abortError }: PendingOptions,
-    late?: () => unknown,
-  ) {
+  constructor(surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected, abortError }: PendingOptions, late?: () => unknown) {
     this.#surroundings = surroundings
     this.#onRejected = onRejected
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
     })
-    if (timeoutMs !== undefined)
-      this.#timer = stallTimer(surroundings, timeoutMs, () => this.reject(late?.()), { unref })
-    this.#offAbort =
-      signal && onAbort(signal, () => this.reject(abortError === undefined ? signal.reason : abortError(signal.reason)))
+    if (timeoutMs !== undefined) this.#timer = stallTimer(surroundings, timeoutMs, () => this.reject(late?.()), { unref })
+    this.#offAbort = signal && onAbort(signal, () => this.reject(abortError === undefined ? signal.reason : abortError(signal.reason)))
     if (signal?.aborted) this.reject(signal.reason)
   }
 

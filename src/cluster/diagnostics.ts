@@ -12,9 +12,7 @@ import type { Message } from '../client/message.ts'
 import type { MemberEvent } from '../client/view.ts'
 
 /** What happened to another member, or what its service has said: `events()` yields these. */
-export type ClusterEvent<M = unknown, D = unknown> =
-  | MemberEvent<M>
-  | { readonly type: 'message'; readonly member: Member<M>; readonly message: Message<M, D> }
+export type ClusterEvent<M = unknown, D = unknown> = MemberEvent<M> | { readonly type: 'message'; readonly member: Member<M>; readonly message: Message<M, D> }
 
 /** What a cluster tells: what others did, a warning, or its own end. */
 export type Notice<M = unknown, D = unknown> =

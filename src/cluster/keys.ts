@@ -79,23 +79,15 @@ export class Keys {
   setSealing(sealing: Sealing): void {
     const word = fixedWord(sealing, SEALINGS)
     if (!SEALINGS.includes(word)) {
-      throw new RollcallError(
-        'ROLLCALL_OPTIONS',
-        `sealing must be one of ${SEALINGS.map(printed).join(', ')}; got ${printed(sealing)}`,
-      )
+      throw new RollcallError('ROLLCALL_OPTIONS', `sealing must be one of ${SEALINGS.map(printed).join(', ')}; got ${printed(sealing)}`)
     }
     const isRefused = this.#restrictions.discover === 'lan' && word !== 'require'
-    this.#change((ring) =>
-      isRefused ? 'discover "lan" needs sealing "require": use seeds to accept plaintext' : ring.setSealing(word),
-    )
+    this.#change((ring) => (isRefused ? 'discover "lan" needs sealing "require": use seeds to accept plaintext' : ring.setSealing(word)))
   }
 
   #changeKeys(change: (ring: KeyRing) => string | undefined): void {
     if (this.#restrictions.keySource === undefined) this.#change(change)
-    else
-      this.#change(
-        () => 'the keys come from a function, whose next call would undo this: change what it returns instead',
-      )
+    else this.#change(() => 'the keys come from a function, whose next call would undo this: change what it returns instead')
   }
 
   #change(change: (ring: KeyRing) => string | undefined): void {
@@ -107,10 +99,7 @@ export class Keys {
   }
 }
 
-export function newRing(
-  options: ResolvedKeyOptions & { readonly cluster: string },
-  surroundings: Surroundings,
-): KeyRing {
+export function newRing(options: ResolvedKeyOptions & { readonly cluster: string }, surroundings: Surroundings): KeyRing {
   const { cluster, keys, sealing } = options
   return new KeyRing({ cluster, keys, sealing, random: surroundings.randomness('seal') })
 }
@@ -148,31 +137,24 @@ export interface ResolvedKeyOptions {
  * If only keys are wrong, throws `ROLLCALL_KEY`; if `problems` has others already, adds these to them. Also adds it there if the
  * two options contradict each other.
  */
-export function keyOptionsOf(
-  { keys: written, sealing }: { readonly keys?: unknown; readonly sealing?: unknown },
-  problems: string[],
-): ResolvedKeyOptions {
-  if (typeof written === 'function')
-    return { keys: [], keySource: written as KeySource, sealing: (sealing as Sealing | undefined) ?? 'require' }
+export function keyOptionsOf({ keys: written, sealing }: { readonly keys?: unknown; readonly sealing?: unknown }, problems: string[]): ResolvedKeyOptions {
+  if (typeof written === 'function') return { keys: [], keySource: written as KeySource, sealing: (sealing as Sealing | undefined) ?? 'require' }
   const { keys, wrong } = keysOf(written === undefined ? [] : written)
   if (wrong.length > 0 && problems.length === 0) throw new RollcallError('ROLLCALL_KEY', wrong.join('\n  '))
   problems.push(...wrong)
   const isEmpty = keys.length === 0 && wrong.length === 0
-  if (isEmpty && (sealing === 'send' || sealing === 'require'))
-    problems.push(`sealing (${printed(sealing)}) needs keys to encrypt with; set the option keys`)
+  if (isEmpty && (sealing === 'send' || sealing === 'require')) problems.push(`sealing (${printed(sealing)}) needs keys to encrypt with; set the option keys`)
   return { keys, sealing: (sealing as Sealing | undefined) ?? (keys.length > 0 ? 'require' : 'accept') }
 }
 
 export function keysOf(written: unknown): { readonly keys: readonly RingKey[]; readonly wrong: readonly string[] } {
-  if (!Array.isArray(written))
-    return { keys: [], wrong: [`keys must be a key or an array of keys; got ${typeof written}`] }
+  if (!Array.isArray(written)) return { keys: [], wrong: [`keys must be a key or an array of keys; got ${typeof written}`] }
   const keys: RingKey[] = []
   const wrong = written.length > KEY_LIMIT ? [`keys must hold at most ${KEY_LIMIT} keys; got ${written.length}`] : []
   for (const [index, value] of written.slice(0, KEY_LIMIT + 1).entries()) {
     const key = readKey(value)
     if ('problem' in key) wrong.push(`keys[${index}] ${key.problem}`)
-    else if (keys.some((other) => other.equals(key)))
-      wrong.push(`keys[${index}] is the key ${key.fingerprint}, which is listed twice`)
+    else if (keys.some((other) => other.equals(key))) wrong.push(`keys[${index}] is the key ${key.fingerprint}, which is listed twice`)
     else keys.push(key)
   }
   return { keys, wrong }

@@ -7,13 +7,7 @@
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import type { Address, Message } from '../protocol/types.ts'
-import {
-  type BindOptions,
-  CONNECTED_SEND_MS,
-  CONNECTED_SENDS_LIMIT,
-  type Transport,
-  type TransportHandlers,
-} from '../surroundings.ts'
+import { type BindOptions, CONNECTED_SEND_MS, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
 import { defaultsToIpv6Only } from './dual-stack.ts'
 import { canonicalIp, mapped, socketType, unmapped } from './ip.ts'
 import { immediateHost, takeAsIs, withoutMark } from './lookup.ts'
@@ -151,8 +145,7 @@ class UdpTransport implements Transport {
       // Closing a spare socket cancels what is still queued on it.
       if (cause === null || cause.code === 'ECANCELED') return
       // In Bun, once a port has refused a datagram, the next one fails, whoever it is for; the one after that is sent.
-      if (cause.code === 'ECONNREFUSED' && refusals < REFUSALS_AT_MOST)
-        this.#send(socket, to, bytes, refusals + 1, reportsFailure)
+      if (cause.code === 'ECONNREFUSED' && refusals < REFUSALS_AT_MOST) this.#send(socket, to, bytes, refusals + 1, reportsFailure)
       else if (reportsFailure) this.#sendFailed(to, withoutMark(cause))
     }
     try {
@@ -309,11 +302,7 @@ export class DrainWatch {
     this.#readThisTurn = 0
     for (const question of this.#questions) question.turnsEnded++
     try {
-      for (
-        let first = this.#questions[0];
-        first !== undefined && isAnswered(first, readEmpty);
-        first = this.#questions[0]
-      ) {
+      for (let first = this.#questions[0]; first !== undefined && isAnswered(first, readEmpty); first = this.#questions[0]) {
         this.#questions.shift()
         first.then()
       }
@@ -360,9 +349,7 @@ export class ConnectedSend {
       socket.on('error', (cause: NodeJS.ErrnoException) => this.#failed(cause))
       socket.on('message', (answer) => handlers.answered(answer))
       socket.on('connect', () => this.#step(() => socket.send(bytes, sent)))
-      socket.bind({ address: immediateHost(from), port: 0, exclusive: true }, () =>
-        this.#step(() => socket.connect(to.port, immediateHost(to.host))),
-      )
+      socket.bind({ address: immediateHost(from), port: 0, exclusive: true }, () => this.#step(() => socket.connect(to.port, immediateHost(to.host))))
     }
   }
 

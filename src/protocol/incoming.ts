@@ -29,11 +29,7 @@ export function receivePacket(parts: IncomingParts, packet: Packet, from: Addres
 }
 
 function dispatch(parts: IncomingParts, received: Received, now: Instant): void {
-  const {
-    packet: { sender, message, isLate },
-    from,
-    allowance,
-  } = received
+  const { packet: { sender, message, isLate }, from, allowance } = received
   switch (message.kind) {
     case 'ping':
       return parts.responder.onPing(message, received, now)
@@ -50,12 +46,7 @@ function dispatch(parts: IncomingParts, received: Received, now: Instant): void 
       return parts.outbox.tell({ type: 'duplicate', address: from })
     case 'gossip':
       return
-    case 'hello':
-    case 'challenge':
-    case 'want':
-    case 'page':
-    case 'compare':
-    case 'compared':
+    case 'hello': case 'challenge': case 'want': case 'page': case 'compare': case 'compared':
       return routeListMessage(parts, message, received, now)
     default:
       return parts.layerGate.pass(message, received, now)

@@ -45,11 +45,7 @@ export class PacketWriter {
    * Returns how many have fitted.
    */
   limited(to: Address, message: Message, entries: readonly Entry[] = []): number {
-    const {
-      codec,
-      outbox,
-      memberRules: { self: sender },
-    } = this.#parts
+    const { codec, outbox, memberRules: { self: sender } } = this.#parts
     let room = entries.length === 0 ? 0 : codec.roomFor(sender, message)
     const updates = entries.map((entry) => codec.encodeUpdate(entry)).filter(({ length }) => (room -= length) >= 0)
     outbox.send(to, { sender, message, updates, isLimited: true })
@@ -77,8 +73,7 @@ export class PacketWriter {
     const sender = this.#parts.memberRules.self
     const accuses = isAccused(about)
     // Most packets of a cluster at rest take this way: without updates, the room need not be computed.
-    if (queue.size + queue.piggyback.size === 0 && !accuses)
-      return outbox.send(to, { sender, message, updates: NO_UPDATES })
+    if (queue.size + queue.piggyback.size === 0 && !accuses) return outbox.send(to, { sender, message, updates: NO_UPDATES })
     const updates = accuses ? [codec.encodeUpdate(about)] : []
     const capacity = codec.roomFor(sender, message)
     const room = (): number => updates.reduce((left, { length }) => left - length, capacity)

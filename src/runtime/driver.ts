@@ -131,8 +131,7 @@ export class Driver {
     if (!decoded.ok) {
       const isStray = isForeign(decoded.reason) && this.#strays.isStray(bytes, this.#now())
       this.#drop(decoded.reason, bytes.length, isStray)
-      if (isForeign(decoded.reason))
-        this.#noteRefusal(from, bytes, decoded.reason === 'cluster' ? 'wrong-cluster' : 'wrong-key')
+      if (isForeign(decoded.reason)) this.#noteRefusal(from, bytes, decoded.reason === 'cluster' ? 'wrong-cluster' : 'wrong-key')
       return this.#parts.dropped(decoded.reason, from, isStray)
     }
     this.#counters.countAccepted(decoded.packet.message.kind, bytes.length)
@@ -157,11 +156,7 @@ export class Driver {
    */
   checkPort(to: Address, refused: () => void): void {
     if (this.#stopped || this.#transport.waits?.(this.#passable) === true) return
-    const bytes = this.#codec.encode({
-      sender: this.#engine.self,
-      message: { kind: 'nack', sequence: 0 as Sequence },
-      updates: [],
-    })
+    const bytes = this.#codec.encode({ sender: this.#engine.self, message: { kind: 'nack', sequence: 0 as Sequence }, updates: [] })
     this.#counters.countSent('nack', bytes.length)
     this.#transport.sendConnected(to, bytes, () => this.input(refused))
   }
@@ -241,8 +236,7 @@ export class Driver {
       this.#counters.countSent(packet.message.kind, bytes.length)
       if (freshWaitMs !== undefined) this.#transport.sendFresh(to, bytes, freshWaitMs)
       else if (connectedPing === undefined) this.#transport.send(to, bytes, packet.message, mayCopy(packet))
-      else
-        this.#transport.sendConnected(to, bytes, () => this.input((engine, now) => engine.refused(connectedPing, now)))
+      else this.#transport.sendConnected(to, bytes, () => this.input((engine, now) => engine.refused(connectedPing, now)))
     }
   }
 

@@ -36,27 +36,17 @@ interface Seen {
  * Whoever says where it sees this member may lie, or be the only one who reaches it there: so no address is the last.
  */
 export function betterAddress(
-  own: Address,
-  { address: seen, works, unreachedFrom }: Seen,
-  askedInVain: ReadonlySet<Family>,
-  surroundings: Pick<Surroundings, 'owns' | 'advertisable'>,
+  own: Address, { address: seen, works, unreachedFrom }: Seen, askedInVain: ReadonlySet<Family>, surroundings: Pick<Surroundings, 'owns' | 'advertisable'>,
 ): Address | undefined {
   const isSeenThere = surroundings.owns(seen.host)
   const asker = works === 'for most' ? unreachedFrom?.host : undefined
-  const host = isSeenThere
-    ? seen.host
-    : guess(own.host, surroundings.advertisable(isIPv4(seen.host) ? '0.0.0.0' : '::'), asker)
+  const host = isSeenThere ? seen.host : guess(own.host, surroundings.advertisable(isIPv4(seen.host) ? '0.0.0.0' : '::'), asker)
   if (host === own.host || !surroundings.owns(host)) return undefined
   const isOfOther = familyOf(host) !== familyOf(own.host)
   const reachesMore = isOfOther && isIPv4(host) && !askedInVain.has('IPv4')
   const reachesFewer = isOfOther && !isIPv4(host) && askedInVain.has('IPv6')
-  const stays =
-    surroundings.owns(own.host) &&
-    !reachesMore &&
-    (works === true ||
-      (works !== false && !isSeenThere && asker === undefined) ||
-      (works === undefined && isOfOther) ||
-      (works === 'for most' && reachesFewer))
+  const stays = surroundings.owns(own.host) && !reachesMore &&
+    (works === true || (works !== false && !isSeenThere && asker === undefined) || (works === undefined && isOfOther) || (works === 'for most' && reachesFewer))
   return stays ? undefined : { host, port: own.port }
 }
 
@@ -95,11 +85,7 @@ export function familyOf(host: string): Family {
  * What to advertise in place of an address that the machine no longer has, or of the loopback one; undefined if that is right or there is no
  * other. A member whose seeds lead to nobody else hears from nobody where it is seen.
  */
-export function presentAddress(
-  own: Address,
-  bound: Address,
-  surroundings: Pick<Surroundings, 'owns' | 'advertisable'>,
-): Address | undefined {
+export function presentAddress(own: Address, bound: Address, surroundings: Pick<Surroundings, 'owns' | 'advertisable'>): Address | undefined {
   if (surroundings.owns(own.host)) return undefined
   const host = surroundings.advertisable(bound.host)[0] as string
   return surroundings.owns(host) ? { host, port: own.port } : undefined
@@ -108,8 +94,7 @@ export function presentAddress(
 /** Of those that begin most like the asker's address, the next in turn: the first after the last, or after one that is not among them. */
 function guess(present: string, hosts: readonly string[], asker = ''): string {
   const parts = asker.split(/[.:]/)
-  const likeness = (host: string): number =>
-    [...host.split(/[.:]/), 'end'].findIndex((part, index) => part !== parts[index])
+  const likeness = (host: string): number => [...host.split(/[.:]/), 'end'].findIndex((part, index) => part !== parts[index])
   const most = Math.max(...hosts.map(likeness))
   const nearest = hosts.filter((host) => likeness(host) === most)
   return nearest[(nearest.indexOf(present) + 1) % nearest.length] as string
@@ -122,31 +107,16 @@ function guess(present: string, hosts: readonly string[], asker = ''): string {
 export function unreachedError(own: Address, seen: Address | undefined, isHeldBack: boolean): RollcallError {
   const isElsewhere = seen !== undefined && seen.host !== own.host
   const where = isElsewhere ? `; they see it at ${isHeldBack ? seen.host : addressText(seen)}` : ''
-  const todo =
-    isElsewhere && isHeldBack
-      ? 'set advertise.host and host to that address, or leave out the options, so that it finds its address by itself'
-      : 'set advertise.host and advertise.port to an address that they can reach, and allow inbound UDP there'
-  return new RollcallError(
-    'ROLLCALL_ADDRESS',
-    `no other member has reached this one at ${addressText(own)}, which it advertises${where}: ${todo}`,
-  )
+  const todo = isElsewhere && isHeldBack
+    ? 'set advertise.host and host to that address, or leave out the options, so that it finds its address by itself'
+    : 'set advertise.host and advertise.port to an address that they can reach, and allow inbound UDP there'
+  return new RollcallError('ROLLCALL_ADDRESS', `no other member has reached this one at ${addressText(own)}, which it advertises${where}: ${todo}`)
 }
 
 /** IPv4 that is not routed on the Internet: private and shared networks, this machine, links, examples, multicast (RFC 6890). */
 const UNROUTED = listOf('ipv4', [
-  ['0.0.0.0', 8],
-  ['10.0.0.0', 8],
-  ['100.64.0.0', 10],
-  ['127.0.0.0', 8],
-  ['169.254.0.0', 16],
-  ['172.16.0.0', 12],
-  ['192.0.0.0', 24],
-  ['192.0.2.0', 24],
-  ['192.168.0.0', 16],
-  ['198.18.0.0', 15],
-  ['198.51.100.0', 24],
-  ['203.0.113.0', 24],
-  ['224.0.0.0', 3],
+  ['0.0.0.0', 8], ['10.0.0.0', 8], ['100.64.0.0', 10], ['127.0.0.0', 8], ['169.254.0.0', 16], ['172.16.0.0', 12], ['192.0.0.0', 24],
+  ['192.0.2.0', 24], ['192.168.0.0', 16], ['198.18.0.0', 15], ['198.51.100.0', 24], ['203.0.113.0', 24], ['224.0.0.0', 3],
 ])
 
 /** All of IPv6 that is routed so far, but for the examples within it. */
@@ -165,8 +135,5 @@ export function isPublic({ host }: Address): boolean {
 
 /** A member without keys believes whoever can send to it. */
 export function publicError(own: Address): RollcallError {
-  return new RollcallError(
-    'ROLLCALL_KEY',
-    `this member has no keys, and its address ${addressText(own)} is public, so anybody may be able to join or forge messages: give all members the same keys`,
-  )
+  return new RollcallError('ROLLCALL_KEY', `this member has no keys, and its address ${addressText(own)} is public, so anybody may be able to join or forge messages: give all members the same keys`)
 }

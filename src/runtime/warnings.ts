@@ -81,124 +81,62 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
   const came = `a datagram from ${addressText(from)} was refused:`
   switch (reason) {
     case 'cluster':
-      return new RollcallError(
-        'ROLLCALL_CLUSTER',
-        `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`,
-      )
+      return new RollcallError('ROLLCALL_CLUSTER', `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`)
     case 'sealed':
-      return new RollcallError(
-        'ROLLCALL_KEY',
-        `${came} it is encrypted, and this member has no keys; give all members the same keys`,
-      )
+      return new RollcallError('ROLLCALL_KEY', `${came} it is encrypted, and this member has no keys; give all members the same keys`)
     case 'unsealed':
-      return new RollcallError(
-        'ROLLCALL_KEY',
-        `${came} it is not encrypted, and this member requires encryption; give all members the same keys`,
-      )
+      return new RollcallError('ROLLCALL_KEY', `${came} it is not encrypted, and this member requires encryption; give all members the same keys`)
     case 'seal':
-      return new RollcallError(
-        'ROLLCALL_KEY',
-        `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`,
-      )
+      return new RollcallError('ROLLCALL_KEY', `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`)
     default:
       return reason satisfies never
   }
 }
 
 export function unreadWarning(): RollcallError {
-  return new RollcallError(
-    'ROLLCALL_OVERFLOW',
-    'a reader of events() is too slow, and misses messages: move slow work out of the loop',
-  )
+  return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
 }
 
 export function unreachedByWarning(peer: Claim, self: Claim): RollcallError {
-  return new RollcallError(
-    'ROLLCALL_ADDRESS',
-    `${JSON.stringify(peer.name)} at ${addressText(peer.address)} keeps reporting that it gets no reply from this member at ${addressText(self.address)}, which it advertises, so that peer may not list it: allow inbound UDP there, and set advertise.host and advertise.port to an address that all members can reach`,
-  )
+  return new RollcallError('ROLLCALL_ADDRESS', `${JSON.stringify(peer.name)} at ${addressText(peer.address)} keeps reporting that it gets no reply from this member at ${addressText(self.address)}, which it advertises, so that peer may not list it: allow inbound UDP there, and set advertise.host and advertise.port to an address that all members can reach`)
 }
 
 const MORE_CPU = 'Raise its CPU limit or request, or run fewer processes on this host'
 
-export function removedWarning(
-  silentMs: number,
-  { hasStalled, jumpMs, isShortOfCpu }: ReturnType<Engine['removalClues']>,
-  hasThread: boolean,
-): RollcallError {
+export function removedWarning(silentMs: number, { hasStalled, jumpMs, isShortOfCpu }: ReturnType<Engine['removalClues']>, hasThread: boolean): RollcallError {
   const warning = (why: string, remedy: string): RollcallError =>
-    new RollcallError(
-      'ROLLCALL_REMOVED',
-      `peers had declared this member failed: ${why}, and it may have missed messages in the meantime. ${remedy}`,
-    )
+    new RollcallError('ROLLCALL_REMOVED', `peers had declared this member failed: ${why}, and it may have missed messages in the meantime. ${remedy}`)
   // A jump that is short beside the silence is more likely a correction of the clock.
-  if (jumpMs > silentMs / 2)
-    return warning(
-      `its machine was probably suspended for ${(jumpMs / 1000).toFixed(1)} s`,
-      'Keep the machine awake, or stop the member before a suspend',
-    )
-  const why =
-    silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
-  const threadAdvice =
-    hasStalled && !hasThread ? 'If the service blocks its event loop, set thread: true to stay listed' : undefined
-  if (isShortOfCpu)
-    return warning(why, `It has been short of CPU. ${MORE_CPU}. ${threadAdvice ?? 'Also check its network'}`)
+  if (jumpMs > silentMs / 2) return warning(`its machine was probably suspended for ${(jumpMs / 1000).toFixed(1)} s`, 'Keep the machine awake, or stop the member before a suspend')
+  const why = silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
+  const threadAdvice = hasStalled && !hasThread ? 'If the service blocks its event loop, set thread: true to stay listed' : undefined
+  if (isShortOfCpu) return warning(why, `It has been short of CPU. ${MORE_CPU}. ${threadAdvice ?? 'Also check its network'}`)
   return warning(why, threadAdvice ?? 'Check its network and CPU load')
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
-export function engineWarning(
-  event: Extract<
-    EngineEvent,
-    { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }
-  >,
-  self: Claim,
-): RollcallError {
+export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }>, self: Claim): RollcallError {
   switch (event.type) {
     case 'limit':
-      return new RollcallError(
-        'ROLLCALL_LIMIT',
-        `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`,
-      )
+      return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`)
     case 'cut-off':
-      return new RollcallError(
-        'ROLLCALL_CUT_OFF',
-        `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`,
-      )
+      return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
     case 'overload':
-      return new RollcallError(
-        'ROLLCALL_LIMIT',
-        `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. ${MORE_CPU}`,
-      )
+      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. ${MORE_CPU}`)
     case 'resumed':
-      return new RollcallError(
-        'ROLLCALL_REMOVED',
-        `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`,
-      )
+      return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':
-      return new RollcallError(
-        'ROLLCALL_NAME_TAKEN',
-        `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`,
-      )
+      return new RollcallError('ROLLCALL_NAME_TAKEN', `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`)
     case 'shared-address': {
       const names = event.names.map((name) => JSON.stringify(name)).join(' and ')
-      return new RollcallError(
-        'ROLLCALL_ADDRESS',
-        `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`,
-      )
+      return new RollcallError('ROLLCALL_ADDRESS', `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`)
     }
     case 'namesake': {
       const { name, address } = event.claim
       const aheadMs = startOf(event.claim) - startOf(self)
       // Of two copies of one process, nobody can say which.
-      const listed =
-        aheadMs === 0
-          ? 'one of the two'
-          : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
-      return new RollcallError(
-        'ROLLCALL_NAME_TAKEN',
-        `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`,
-      )
+      const listed = aheadMs === 0 ? 'one of the two' : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
+      return new RollcallError('ROLLCALL_NAME_TAKEN', `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`)
     }
     default:
       return event satisfies never

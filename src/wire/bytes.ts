@@ -60,22 +60,10 @@ export function writeId(bytes: Uint8Array, at: number, digits: string): void {
 /** The sixteen digits of the eight bytes at `at`, in one call: a concatenated string is slower to compare. */
 export function readId(bytes: Uint8Array, at: number): string {
   return String.fromCharCode(
-    high(bytes, at),
-    low(bytes, at),
-    high(bytes, at + 1),
-    low(bytes, at + 1),
-    high(bytes, at + 2),
-    low(bytes, at + 2),
-    high(bytes, at + 3),
-    low(bytes, at + 3),
-    high(bytes, at + 4),
-    low(bytes, at + 4),
-    high(bytes, at + 5),
-    low(bytes, at + 5),
-    high(bytes, at + 6),
-    low(bytes, at + 6),
-    high(bytes, at + 7),
-    low(bytes, at + 7),
+    high(bytes, at), low(bytes, at), high(bytes, at + 1), low(bytes, at + 1),
+    high(bytes, at + 2), low(bytes, at + 2), high(bytes, at + 3), low(bytes, at + 3),
+    high(bytes, at + 4), low(bytes, at + 4), high(bytes, at + 5), low(bytes, at + 5),
+    high(bytes, at + 6), low(bytes, at + 6), high(bytes, at + 7), low(bytes, at + 7),
   )
 }
 

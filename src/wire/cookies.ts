@@ -23,8 +23,7 @@ export class HmacCookies implements Cookies {
   /** `secret` is random and stays within the process; it is copied. */
   constructor(options: { readonly secret: Uint8Array; readonly epochMs?: number | undefined }) {
     const { secret, epochMs = EPOCH_MS } = options
-    if (secret.length < SECRET_MIN_BYTES)
-      throw new RangeError(`A secret of ${secret.length} bytes, fewer than ${SECRET_MIN_BYTES}`)
+    if (secret.length < SECRET_MIN_BYTES) throw new RangeError(`A secret of ${secret.length} bytes, fewer than ${SECRET_MIN_BYTES}`)
     if (!(epochMs > 0)) throw new RangeError(`An epoch of ${epochMs} ms`)
     this.#secret = new Uint8Array(secret)
     this.#epochMs = epochMs

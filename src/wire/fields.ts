@@ -1,14 +1,7 @@
 /** Checks on single fields of a body or an update. What a stranger sends is undefined if it does not fit, never an exception. */
 import { isIP, SocketAddress } from 'node:net'
 import { isBytes } from '../input/realm.ts'
-import {
-  type Address,
-  type Digest,
-  type Incarnation,
-  type Instance,
-  type Life,
-  QUIET_LIMIT_MS,
-} from '../protocol/types.ts'
+import { type Address, type Digest, type Incarnation, type Instance, type Life, QUIET_LIMIT_MS } from '../protocol/types.ts'
 import { writeId } from './bytes.ts'
 import { idAt, interned, knownName } from './interned.ts'
 import { ID_BYTES, INCARNATION_END, PORT_MAX, UINT32_MAX } from './limits.ts'
@@ -73,11 +66,7 @@ export function isHost(value: unknown): value is string {
     case 4: // has one spelling, isIP refuses leading zeros
       return isSingle(Number.parseInt(value, 10)) && value !== '255.255.255.255'
     case 6:
-      return (
-        value !== '::' &&
-        !/^ff..:|[.%]/.test(value) &&
-        new SocketAddress({ address: value, family: 'ipv6' }).address === value
-      )
+      return value !== '::' && !/^ff..:|[.%]/.test(value) && new SocketAddress({ address: value, family: 'ipv6' }).address === value
     default:
       return false
   }

@@ -66,16 +66,10 @@ export function lifeAt(bytes: Uint8Array, at: number, name: string): Life {
   const incarnation = uint48At(bytes, at + 8) as Incarnation
   const place = wordAt(bytes, at + 4) & (PLACES - 1)
   const held = lives[place]
-  if (held !== undefined && held.incarnation === incarnation && held.instance === instance && held.name === name)
-    return held
+  if (held !== undefined && held.incarnation === incarnation && held.instance === instance && held.name === name) return held
   return (lives[place] = { name, instance, incarnation })
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {
-  return (
-    ((bytes[at] as number) << 24) |
-    ((bytes[at + 1] as number) << 16) |
-    ((bytes[at + 2] as number) << 8) |
-    (bytes[at + 3] as number)
-  )
+  return ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)
 }

@@ -56,22 +56,15 @@ export function encodeUpdate({ claim, accuser, refused }: Update): Uint8Array {
 function newlyWritten(claim: Claim, { accuser, refused }: Accusation): Uint8Array {
   const { address, metadata = null, tail = tailOf(claim) } = claim
   const fields = pack([
-    STATES.indexOf(claim.state),
-    claim.name,
-    idBytes(claim.instance),
-    claim.incarnation,
-    address.host,
-    address.port,
-    metadata,
-    refused ? [accuser, REFUSED] : (accuser ?? null),
+    STATES.indexOf(claim.state), claim.name, idBytes(claim.instance), claim.incarnation,
+    address.host, address.port, metadata, refused ? [accuser, REFUSED] : accuser ?? null,
   ])
   const bytes = new Uint8Array(UPDATE_FRAME_BYTES + fields.length + tail.length)
   putUint16(bytes, 0, fields.length)
   putUint16(bytes, 2, tail.length)
   bytes.set(fields, UPDATE_FRAME_BYTES)
   bytes.set(tail, UPDATE_FRAME_BYTES + fields.length)
-  if (!isReadable(bytes))
-    throw new RangeError(`An update about ${JSON.stringify(claim.name)} that no member would read`)
+  if (!isReadable(bytes)) throw new RangeError(`An update about ${JSON.stringify(claim.name)} that no member would read`)
   return bytes
 }
 
@@ -126,23 +119,11 @@ function readAnew(reader: Reader, fieldsAt: number, tailAt: number, end: number)
   const tail = reader.take(end)
   const [risen, features, keys]: Fields = Array.isArray(tail) ? tail : []
   const bytes = reader.bytes.slice(tailAt, end)
-  return updateOf(
-    fields,
-    bytes,
-    isIncarnation(risen) ? risen : 0,
-    isUint32(features) ? features : undefined,
-    decodeKeyReport(keys),
-  )
+  return updateOf(fields, bytes, isIncarnation(risen) ? risen : 0, isUint32(features) ? features : undefined, decodeKeyReport(keys))
 }
 
 /** `risen` is what the first element of the tail says of a living member. */
-function updateOf(
-  fields: Fields,
-  tail: Uint8Array | undefined,
-  risen: number,
-  features?: number,
-  keyReport?: string,
-): Update | undefined {
+function updateOf(fields: Fields, tail: Uint8Array | undefined, risen: number, features?: number, keyReport?: string): Update | undefined {
   const [stateNumber, name, instance, incarnation, host, port, metadataBytes, accusation] = fields
   const [accuser, testimony]: Fields = Array.isArray(accusation) && isUint32(accusation[1]) ? accusation : [accusation]
   const state = isUint32(stateNumber) ? STATES[stateNumber] : undefined
@@ -153,20 +134,8 @@ function updateOf(
   if (!(isShown ? isMetadata(metadataBytes) : metadataBytes === null)) return undefined
   if (!(state === 'suspect' ? isName(accuser) : accusation === null)) return undefined
   const metadata = isMetadata(metadataBytes) ? metadataBytes.slice() : undefined // copied: it outlives the datagram
-  const first =
-    isShown && risen > 0 && risen <= life.incarnation ? ((life.incarnation - risen) as Incarnation) : undefined
-  const claim = {
-    name: life.name,
-    instance: life.instance,
-    incarnation: life.incarnation,
-    first,
-    state,
-    address,
-    metadata,
-    tail,
-    features,
-    keyReport,
-  }
+  const first = isShown && risen > 0 && risen <= life.incarnation ? (life.incarnation - risen) as Incarnation : undefined
+  const claim = { name: life.name, instance: life.instance, incarnation: life.incarnation, first, state, address, metadata, tail, features, keyReport }
   return { claim, accuser: isName(accuser) ? accuser : undefined, refused: testimony === REFUSED }
 }
 
@@ -272,8 +241,7 @@ function hashOf(bytes: DataView, start: number, end: number): number {
 
 function isAt({ words, length }: Known, bytes: DataView, start: number, end: number): boolean {
   if (length !== end - start) return false
-  for (let index = 0; index < words.length; index++)
-    if (words[index] !== wordAt(bytes, start + 4 * index, end)) return false
+  for (let index = 0; index < words.length; index++) if (words[index] !== wordAt(bytes, start + 4 * index, end)) return false
   return true
 }
 

@@ -28,9 +28,7 @@ function leave(name: string, reason: 'left' | 'failed' | 'replaced'): PeerEvent 
 
 /** In few words: `join b alive 1`, the last number the metadata. */
 function words(told: MemberEvent<number> | undefined): string {
-  return told === undefined
-    ? 'nothing'
-    : `${told.type} ${told.member.name} ${told.member.state} ${told.member.metadata}`
+  return told === undefined ? 'nothing' : `${told.type} ${told.member.name} ${told.member.state} ${told.member.metadata}`
 }
 
 function story(shown: View<number>, ...events: readonly PeerEvent[]): readonly string[] {
@@ -45,25 +43,9 @@ describe('The view', () => {
   it('asks about who would join, as it would be shown, and hides who is not admitted until it changes', () => {
     const asked: string[] = []
     const shown = view(({ name, metadata }) => asked.push(`${name} ${metadata}`) > 0 && metadata !== 2)
-    const told = story(
-      shown,
-      event('join', 'b', { metadata: 2 }),
-      event('suspect', 'b'),
-      event('update', 'b', { metadata: 3 }),
-      event('update', 'b', { metadata: 2 }),
-      leave('b', 'failed'),
-      event('join', 'b', { metadata: 2 }),
-      leave('b', 'failed'),
-    )
-    expect(told).toEqual([
-      'nothing',
-      'nothing',
-      'join b alive 3',
-      'update b alive 2',
-      'leave b failed 2',
-      'nothing',
-      'nothing',
-    ])
+    const told = story(shown, event('join', 'b', { metadata: 2 }), event('suspect', 'b'), event('update', 'b', { metadata: 3 }),
+      event('update', 'b', { metadata: 2 }), leave('b', 'failed'), event('join', 'b', { metadata: 2 }), leave('b', 'failed'))
+    expect(told).toEqual(['nothing', 'nothing', 'join b alive 3', 'update b alive 2', 'leave b failed 2', 'nothing', 'nothing'])
     expect(asked).toEqual(['b 2', 'b 3', 'b 2'])
   })
 
@@ -106,11 +88,8 @@ describe('The view', () => {
 
   it('changes before the event is told, and hands over snapshots of before and after', () => {
     const shown = view()
-    expect(story(shown, event('join', 'b'), event('suspect', 'b'), event('recover', 'b', { incarnation: 2 }))).toEqual([
-      'join b alive 1',
-      'suspect b suspect 1',
-      'recover b alive 1',
-    ])
+    expect(story(shown, event('join', 'b'), event('suspect', 'b'), event('recover', 'b', { incarnation: 2 }))).toEqual(
+      ['join b alive 1', 'suspect b suspect 1', 'recover b alive 1'])
     const before = shown.get('b')
     const told = shown.take(event('update', 'b', { incarnation: 3, metadata: 9 }))
     expect(told).toEqual({ type: 'update', member: shown.get('b'), previous: before })
@@ -128,18 +107,8 @@ describe('The view', () => {
 
   it('keeps a suspected member suspected when it says something new about itself', () => {
     const shown = view()
-    const events = [
-      event('join', 'b'),
-      event('suspect', 'b'),
-      event('update', 'b', { metadata: 2 }),
-      event('recover', 'b'),
-    ]
-    expect(story(shown, ...events)).toEqual([
-      'join b alive 1',
-      'suspect b suspect 1',
-      'update b suspect 2',
-      'recover b alive 2',
-    ])
+    const events = [event('join', 'b'), event('suspect', 'b'), event('update', 'b', { metadata: 2 }), event('recover', 'b')]
+    expect(story(shown, ...events)).toEqual(['join b alive 1', 'suspect b suspect 1', 'update b suspect 2', 'recover b alive 2'])
   })
 })
 
@@ -155,19 +124,15 @@ describe('A member whose metadata is refused', () => {
 
   it('joins when it says something that can be read', () => {
     const shown = view()
-    expect(
-      story(shown, event('join', 'b', refused), event('update', 'b', { metadata: 5 }), leave('b', 'failed')),
-    ).toEqual(['nothing', 'join b alive 5', 'leave b failed 5'])
+    expect(story(shown, event('join', 'b', refused), event('update', 'b', { metadata: 5 }), leave('b', 'failed'))).toEqual(
+      ['nothing', 'join b alive 5', 'leave b failed 5'])
   })
 
   it('joins as suspected where it is, and is not suspected or found alive a second time', () => {
     const shown = view()
     const hidden = [event('join', 'b', refused), event('suspect', 'b', refused)]
     expect(story(shown, ...hidden)).toEqual(['nothing', 'nothing'])
-    const suspected = [
-      event('update', 'b', { metadata: 5, state: 'suspect' }),
-      event('suspect', 'b', { state: 'suspect' }),
-    ]
+    const suspected = [event('update', 'b', { metadata: 5, state: 'suspect' }), event('suspect', 'b', { state: 'suspect' })]
     expect(story(shown, ...suspected)).toEqual(['join b suspect 5', 'nothing'])
     expect(story(shown, event('recover', 'b'))).toEqual(['recover b alive 5'])
     const refuted = [event('update', 'b', { metadata: 5 }), event('recover', 'b')]
@@ -176,23 +141,15 @@ describe('A member whose metadata is refused', () => {
 
   it('keeps the last that could be read once it is shown, and nothing is told', () => {
     const shown = view()
-    expect(story(shown, event('join', 'b', { metadata: 5 }), event('update', 'b', refused))).toEqual([
-      'join b alive 5',
-      'nothing',
-    ])
+    expect(story(shown, event('join', 'b', { metadata: 5 }), event('update', 'b', refused))).toEqual(['join b alive 5', 'nothing'])
     expect(shown.get('b')?.metadata).toBe(5)
-    expect(story(shown, event('suspect', 'b', refused), leave('b', 'failed'))).toEqual([
-      'suspect b suspect 5',
-      'leave b failed 5',
-    ])
+    expect(story(shown, event('suspect', 'b', refused), leave('b', 'failed'))).toEqual(['suspect b suspect 5', 'leave b failed 5'])
   })
 
   it('is still told of at another address', () => {
     const shown = view()
     shown.take(event('join', 'b', { metadata: 5 }))
-    const told = shown.take(
-      event('update', 'b', { metadata: 0, incarnation: 2, address: { host: '10.0.3.7', port: 80 } }),
-    )
+    const told = shown.take(event('update', 'b', { metadata: 0, incarnation: 2, address: { host: '10.0.3.7', port: 80 } }))
     expect(words(told)).toBe('update b alive 5')
     expect(shown.get('b')).toMatchObject({ address: '10.0.3.7:80', metadata: 5, incarnation: 2 })
   })
@@ -201,16 +158,10 @@ describe('A member whose metadata is refused', () => {
 const candidate = memberOf(claim('b', { address: { host: '10.0.0.2', port: 2 } }), 'alive', null)
 
 /** What comes of asking about one member: the answer, what was counted, and the warnings. */
-function asked(admit: Admit<null> | undefined): {
-  readonly admitted: boolean
-  readonly refused: number
-  readonly warnings: readonly RollcallError[]
-} {
+function asked(admit: Admit<null> | undefined): { readonly admitted: boolean; readonly refused: number; readonly warnings: readonly RollcallError[] } {
   const refused = { metadata: 0, members: 0 }
   const warnings: RollcallError[] = []
-  const admission = new Admission<null>({ readMetadata: undefined, admit }, refused, {
-    warn: (_, make) => warnings.push(make()),
-  })
+  const admission = new Admission<null>({ readMetadata: undefined, admit }, refused, { warn: (_, make) => warnings.push(make()) })
   return { admitted: admission.admits(candidate), refused: refused.members, warnings }
 }
 
@@ -234,12 +185,7 @@ describe('Admission', () => {
   ])('keeps out, counts and warns where the answer is %s', (_, admit, how) => {
     const { warnings, ...rest } = asked(admit as Admit<null>)
     expect(rest).toEqual({ admitted: false, refused: 1 })
-    expect(warnings).toEqual([
-      expect.objectContaining({
-        code: 'ROLLCALL_REFUSED',
-        message: `"b" at 10.0.0.2:2 stays hidden: admit returned ${how}`,
-      }),
-    ])
+    expect(warnings).toEqual([expect.objectContaining({ code: 'ROLLCALL_REFUSED', message: `"b" at 10.0.0.2:2 stays hidden: admit returned ${how}` })])
   })
 
   it('keeps out where the answer is an exception, which the warning carries', () => {
@@ -280,10 +226,7 @@ describe('A cluster that does not admit everybody', () => {
 })
 
 const NAMES = ['a', 'B', 'b', 'ba', 'z', 'ä', '10', '9']
-const listSteps = fc.array(
-  fc.record({ what: fc.constantFrom('put', 'remove', 'read'), name: fc.constantFrom(...NAMES) }),
-  { maxLength: 60, size: 'max' },
-)
+const listSteps = fc.array(fc.record({ what: fc.constantFrom('put', 'remove', 'read'), name: fc.constantFrom(...NAMES) }), { maxLength: 60, size: 'max' })
 
 function inOrder(held: ReadonlyMap<string, Member<number>>): readonly (Member<number> | undefined)[] {
   return [...held.keys()].sort().map((name) => held.get(name))
@@ -291,20 +234,18 @@ function inOrder(held: ReadonlyMap<string, Member<number>>): readonly (Member<nu
 
 describe('A sorted list', () => {
   it('gives what was put and not removed, the latest of each name, in order, whenever it is read', () => {
-    fc.assert(
-      fc.property(fc.subarray(NAMES), listSteps, (first, script) => {
-        const held = new Map(first.map((name) => [name, memberOf(claim(name), 'alive', 0)]))
-        const list = new SortedList<number>(() => [...held.values()])
-        for (const [number, { what, name }] of script.entries()) {
-          if (what === 'put') {
-            held.set(name, memberOf(claim(name), 'alive', number))
-            list.put(held.get(name) as Member<number>)
-          } else if (what === 'remove' && held.delete(name)) list.remove(name)
-          else expect(list.members).toEqual(inOrder(held))
-        }
-        expect(list.members).toEqual(inOrder(held))
-      }),
-    )
+    fc.assert(fc.property(fc.subarray(NAMES), listSteps, (first, script) => {
+      const held = new Map(first.map((name) => [name, memberOf(claim(name), 'alive', 0)]))
+      const list = new SortedList<number>(() => [...held.values()])
+      for (const [number, { what, name }] of script.entries()) {
+        if (what === 'put') {
+          held.set(name, memberOf(claim(name), 'alive', number))
+          list.put(held.get(name) as Member<number>)
+        } else if (what === 'remove' && held.delete(name)) list.remove(name)
+        else expect(list.members).toEqual(inOrder(held))
+      }
+      expect(list.members).toEqual(inOrder(held))
+    }))
   })
 
   it('changes nothing that it has given', () => {
@@ -323,15 +264,8 @@ describe('A member', () => {
   it('shows the life, where it is reached, and what was made of its metadata, but not what only the protocol needs', () => {
     const address = { host: '10.0.3.7', port: 80 }
     expect(memberOf(claim('b', { life: 2, incarnation: 7, address }), 'suspect', { role: 'api' })).toEqual({
-      name: 'b',
-      instance: instance(2),
-      incarnation: 7,
-      startedAtMs: 7,
-      ...address,
-      address: '10.0.3.7:80',
-      state: 'suspect',
-      metadata: { role: 'api' },
-      returns: 0,
+      name: 'b', instance: instance(2), incarnation: 7, startedAtMs: 7, ...address, address: '10.0.3.7:80',
+      state: 'suspect', metadata: { role: 'api' }, returns: 0,
     })
   })
 

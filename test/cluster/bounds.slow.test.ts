@@ -1,25 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import {
-  bounds,
-  type Bounds,
-  type BoundsOptions,
-  detectionMeanMs,
-  detectionMostMs,
-  detectionUsuallyMs,
-  falseRemovalsPerProbe,
-  falseSuspicionsPerProbe,
-  firstProbeMeanMs,
-  firstProbeMostMs,
-  firstProbeUsuallyMs,
+  bounds, type Bounds, type BoundsOptions, detectionMeanMs, detectionMostMs, detectionUsuallyMs, falseRemovalsPerProbe, falseSuspicionsPerProbe,
+  firstProbeMeanMs, firstProbeMostMs, firstProbeUsuallyMs,
 } from '../../src/cluster/bounds.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { RollcallError } from '../../src/errors.ts'
-import {
-  type ProfileSettings,
-  profileSettings,
-  type Rules,
-  type Settings,
-} from '../../src/protocol/settings/settings.ts'
+import { type ProfileSettings, profileSettings, type Rules, type Settings } from '../../src/protocol/settings/settings.ts'
 import { below, fraction } from '../../src/protocol/tools/random.ts'
 import { FULL, seeded } from '../protocol/support.ts'
 
@@ -66,18 +52,9 @@ describe('The bounds', () => {
   it('cannot be changed', () => expect(Object.isFrozen(bounds({ members: 2 }))).toBe(true))
 
   it('follow profile, settings and loss', () => {
-    expect(bounds({ members: 100, profile: 'wan' })).toMatchObject({
-      firstProbeMostMs: 1_990_000,
-      probePacketsPerSecond: 0.4,
-    })
-    expect(bounds({ members: 100, profile: 'wan', probeIntervalMs: 4000 })).toMatchObject({
-      firstProbeMostMs: 1_592_000,
-      probePacketsPerSecond: 0.5,
-    })
-    expect(bounds({ members: 100, loss: 0.1, indirectProbes: 0 }).falseSuspicionsPerProbe).toBeCloseTo(
-      0.19 * 0.19 * 0.19,
-      12,
-    )
+    expect(bounds({ members: 100, profile: 'wan' })).toMatchObject({ firstProbeMostMs: 1_990_000, probePacketsPerSecond: 0.4 })
+    expect(bounds({ members: 100, profile: 'wan', probeIntervalMs: 4000 })).toMatchObject({ firstProbeMostMs: 1_592_000, probePacketsPerSecond: 0.5 })
+    expect(bounds({ members: 100, loss: 0.1, indirectProbes: 0 }).falseSuspicionsPerProbe).toBeCloseTo(0.19 * 0.19 * 0.19, 12)
   })
 
   it('count what is undefined as left out', () => {
@@ -99,18 +76,13 @@ describe('The bounds', () => {
     ['one member', { members: 1 }, ['members must be a whole number from 2 to 1000000; got 1']],
     ['half a member', { members: 2.5 }, ['members must be a whole number from 2 to 1000000; got 2.5']],
     ['a loss of more than all', { members: 9, loss: 1.1 }, ['loss must be a number from 0 to 1; got 1.1']],
-    [
-      'what a cluster takes and they do not',
-      { members: 9, name: 'a' },
-      [expect.stringMatching(/^name is not an option, only .*; got "a"$/)],
-    ],
+    ['what a cluster takes and they do not', { members: 9, name: 'a' }, [expect.stringMatching(/^name is not an option, only .*; got "a"$/)]],
   ])('refuse %s', (_, written, problems) => {
     expect(problemsOf(() => bounds(written as BoundsOptions))).toEqual(problems)
   })
 
   it('refuse what is no object', () => {
-    for (const written of [undefined, null, 50])
-      expect(() => bounds(written as unknown as BoundsOptions)).toThrow('must be an object')
+    for (const written of [undefined, null, 50]) expect(() => bounds(written as unknown as BoundsOptions)).toThrow('must be an object')
   })
 })
 
@@ -148,17 +120,13 @@ describe('The first probe of a member that vanished', () => {
   })
 
   // Of two: uniform in one interval. Of three, by hand: R is 1, 1/2, 1/8, 0 at 0, 1, 2, 3; the integral of its square is 67/96.
-  it.each([
-    [2, 500],
-    [3, (1000 * 67) / 96],
-  ])('begins among %i members after %d ms in the mean', (members, meanMs) => {
+  it.each([[2, 500], [3, (1000 * 67) / 96]])('begins among %i members after %d ms in the mean', (members, meanMs) => {
     expect(firstProbeMeanMs(IN_TURN, members)).toBeCloseTo(meanMs, 6)
   })
 
   it('begins after one interval in the mean, in the limit, and after its logarithm in all but a fraction of cases', () => {
     expect(firstProbeMeanMs(IN_TURN, 100_000)).toBeCloseTo(1000, 1)
-    for (const but of [0.5, 0.01, 0.001])
-      expect(firstProbeUsuallyMs(IN_TURN, 100_000, but)).toBeCloseTo(-1000 * Math.log(but), -1)
+    for (const but of [0.5, 0.01, 0.001]) expect(firstProbeUsuallyMs(IN_TURN, 100_000, but)).toBeCloseTo(-1000 * Math.log(but), -1)
   })
 
   it.each([3, 8, 32])('begins when it does where rounds are drawn, among %i members', (members) => {
@@ -174,8 +142,7 @@ describe('The first probe of a member that vanished', () => {
   it('begins within two rounds at the most, whatever the share of cases', () => {
     for (const members of [2, 3, 8]) {
       expect(firstProbeMostMs(IN_TURN, members)).toBe((2 * members - 1) * 1000)
-      for (const but of [0.1, 1e-6, 1e-30])
-        expect(firstProbeUsuallyMs(IN_TURN, members, but)).toBeLessThanOrEqual(firstProbeMostMs(IN_TURN, members))
+      for (const but of [0.1, 1e-6, 1e-30]) expect(firstProbeUsuallyMs(IN_TURN, members, but)).toBeLessThanOrEqual(firstProbeMostMs(IN_TURN, members))
     }
   })
 })
@@ -193,14 +160,11 @@ describe('A member that vanished is known to be gone', () => {
     [100, {}, { suspicionFactor: 0.5 }, 1000 + 280 + 500 + 1000 + 140],
     [100, { witnesses: 0 }, { suspicionFactor: 0.5 }, 2000 + 140 + 500 + 1000 + 140],
     [100, { suspicionsShrink: false }, { suspicionFactor: 0.25 }, 500 + 1000 + 140],
-  ])(
-    'by all of %i members, with %j and %j, in the mean and once probed after %d ms',
-    (members, rules, changes, knownMs) => {
-      const settings = having(rules, changes)
-      const probedMs = members === 2 ? 0 : firstProbeMeanMs(settings, members)
-      expect(detectionMeanMs(settings, members)).toBeCloseTo(probedMs + knownMs, 6)
-    },
-  )
+  ])('by all of %i members, with %j and %j, in the mean and once probed after %d ms', (members, rules, changes, knownMs) => {
+    const settings = having(rules, changes)
+    const probedMs = members === 2 ? 0 : firstProbeMeanMs(settings, members)
+    expect(detectionMeanMs(settings, members)).toBeCloseTo(probedMs + knownMs, 6)
+  })
 
   it('usually after the mean and before the most, which waits for no chance', () => {
     for (const profile of ['lan', 'wan', 'local'] as const) {
@@ -225,25 +189,17 @@ const SWIM = [
 ] as const
 
 describe('The probability that a probe of the living fails', () => {
-  it.each(SWIM)(
-    'is as published, but for one more direct try, where no connected pings are sent: at a loss of %d that is %d with one helper and %d with three',
-    (loss, one, three) => {
-      const direct = 1 - (1 - loss) * (1 - loss)
-      const fails = (indirectProbes: number): number =>
-        falseSuspicionsPerProbe({ ...FULL, indirectProbes, rules: { ...FULL.rules, refusals: false } }, 1000, loss) /
-        direct
-      expect(fails(1) / one).toBeCloseTo(1, 2)
-      expect(fails(3) / three).toBeCloseTo(1, 2)
-    },
-  )
+  it.each(SWIM)('is as published, but for one more direct try, where no connected pings are sent: at a loss of %d that is %d with one helper and %d with three', (loss, one, three) => {
+    const direct = 1 - (1 - loss) * (1 - loss)
+    const fails = (indirectProbes: number): number => falseSuspicionsPerProbe({ ...FULL, indirectProbes, rules: { ...FULL.rules, refusals: false } }, 1000, loss) / direct
+    expect(fails(1) / one).toBeCloseTo(1, 2)
+    expect(fails(3) / three).toBeCloseTo(1, 2)
+  })
 
   it('is that of three direct tries and of those by helpers, of whom there are no more than others', () => {
     const direct = 1 - 0.9 * 0.9
     const helped = 1 - 0.81 * (1 - direct * direct)
-    expect(falseSuspicionsPerProbe(FULL, 1000, 0.1)).toBeCloseTo(
-      direct * direct * direct * helped * helped * helped,
-      12,
-    )
+    expect(falseSuspicionsPerProbe(FULL, 1000, 0.1)).toBeCloseTo(direct * direct * direct * helped * helped * helped, 12)
     expect(falseSuspicionsPerProbe(FULL, 3, 0.1)).toBeCloseTo(direct * direct * direct * helped, 12)
     expect(falseSuspicionsPerProbe(FULL, 2, 0.1)).toBeCloseTo(direct * direct * direct, 12)
   })
@@ -265,9 +221,7 @@ describe('The probability that a probe of the living ends in a removal', () => {
   })
 
   it('is more where there is no time to refute', () => {
-    const [hasTime, hasNone] = [0.2, 0.19].map((suspicionFactor) =>
-      falseRemovalsPerProbe({ ...FULL, suspicionFactor }, 8, 0.2),
-    ) as [number, number]
+    const [hasTime, hasNone] = [0.2, 0.19].map((suspicionFactor) => falseRemovalsPerProbe({ ...FULL, suspicionFactor }, 8, 0.2)) as [number, number]
     expect(hasNone).toBeGreaterThan(100 * hasTime)
   })
 

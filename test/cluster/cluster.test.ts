@@ -14,10 +14,7 @@ import { Town, withFeatures } from './virtual-clusters.ts'
 
 const [K1, K2] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64')) as [string, string]
 
-function rig(options: ClusterOptions<unknown> = {}): {
-  readonly cluster: Cluster
-  readonly surroundings: FakeSurroundings
-} {
+function rig(options: ClusterOptions<unknown> = {}): { readonly cluster: Cluster; readonly surroundings: FakeSurroundings } {
   const surroundings = new FakeSurroundings()
   return { cluster: new Cluster({ cluster: 'test', ...options }, surroundings), surroundings }
 }
@@ -44,10 +41,7 @@ function greeted({ transports }: FakeSurroundings): readonly string[] {
 }
 
 /** What look-ups of some names give; all else stands for itself. */
-function answer(
-  surroundings: FakeSurroundings,
-  answers: Readonly<Record<string, () => Promise<readonly string[]>>>,
-): void {
+function answer(surroundings: FakeSurroundings, answers: Readonly<Record<string, () => Promise<readonly string[]>>>): void {
   surroundings.lookUp = (host) => answers[host]?.() ?? Promise.resolve([host])
 }
 
@@ -106,22 +100,13 @@ describe('A call that is pending', () => {
     const keeps = (): boolean => surroundings.timers.some(({ state, unref }) => state === 'armed' && !unref)
     await cluster.start()
     const [peer, transport] = [claim('c'), surroundings.transports[0]]
-    const datagram = CODEC.encode({
-      sender: peer,
-      message: { kind: 'gossip' },
-      updates: [CODEC.encodeUpdate(withFeatures(update('c')))],
-    })
+    const datagram = CODEC.encode({ sender: peer, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(withFeatures(update('c')))] })
     transport?.handlers.datagram(peer.address, datagram)
     // It proves that it lives at its address.
     for (const { bytes } of transport?.sent ?? []) {
       const asked = CODEC.decode(bytes)
       if (!asked.ok || asked.packet.message.kind !== 'ping') continue
-      const ack = {
-        kind: 'ack',
-        sequence: asked.packet.message.sequence,
-        relayed: undefined,
-        digest: NO_DIGEST,
-      } as const
+      const ack = { kind: 'ack', sequence: asked.packet.message.sequence, relayed: undefined, digest: NO_DIGEST } as const
       transport?.handlers.datagram(peer.address, CODEC.encode({ sender: peer, message: ack, updates: [] }))
     }
     expect([cluster.size, keeps()]).toEqual([2, false])
@@ -129,7 +114,7 @@ describe('A call that is pending', () => {
     expect([await outcome(pending), keeps()]).toEqual(['pending', true])
     surroundings.runTo(5000)
     transport?.drain()
-    expect([(await outcome(pending)) === 'pending', keeps()]).toEqual([false, false])
+    expect([await outcome(pending) === 'pending', keeps()]).toEqual([false, false])
   })
 })
 
@@ -149,8 +134,7 @@ describe('This member’s own metadata', () => {
   })
 
   it('that was left out is null', () => {
-    for (const options of [{}, { metadata: undefined }, { metadata: null }])
-      expect(rig(options).cluster.self.metadata).toBeNull()
+    for (const options of [{}, { metadata: undefined }, { metadata: null }]) expect(rig(options).cluster.self.metadata).toBeNull()
   })
 
   it('is read by the same reader as that of others, from what arrives', async () => {
@@ -170,27 +154,13 @@ describe('This member’s own metadata', () => {
       throw cause
     }
     const message = "readMetadata threw on this member's own metadata (see cause)"
-    expect(() => rig({ readMetadata })).toThrow(
-      expect.objectContaining({ code: 'ROLLCALL_METADATA_TYPE', message, cause }),
-    )
+    expect(() => rig({ readMetadata })).toThrow(expect.objectContaining({ code: 'ROLLCALL_METADATA_TYPE', message, cause }))
   })
 
   it.each<[unknown, string, string]>([
-    [
-      'x'.repeat(600),
-      'ROLLCALL_METADATA_SIZE',
-      'metadata takes 603 bytes encoded, the limit is 512; publish less, or use presence',
-    ],
-    [
-      'x'.repeat(510),
-      'ROLLCALL_METADATA_SIZE',
-      'metadata takes 513 bytes encoded, the limit is 512; publish less, or use presence',
-    ],
-    [
-      { at: [1, { when: new Date(0) }] },
-      'ROLLCALL_METADATA_TYPE',
-      'metadata.at[1].when is of class Date; use plain data',
-    ],
+    ['x'.repeat(600), 'ROLLCALL_METADATA_SIZE', 'metadata takes 603 bytes encoded, the limit is 512; publish less, or use presence'],
+    ['x'.repeat(510), 'ROLLCALL_METADATA_SIZE', 'metadata takes 513 bytes encoded, the limit is 512; publish less, or use presence'],
+    [{ at: [1, { when: new Date(0) }] }, 'ROLLCALL_METADATA_TYPE', 'metadata.at[1].when is of class Date; use plain data'],
     [{ 'a b': Number.NaN }, 'ROLLCALL_METADATA_TYPE', 'metadata["a b"] is NaN; use plain data'],
     [() => 1, 'ROLLCALL_METADATA_TYPE', 'metadata is a function; use plain data'],
   ])('is refused where it is %j, and the former one stays', async (metadata, code, message) => {
@@ -202,10 +172,7 @@ describe('This member’s own metadata', () => {
 })
 
 /** A cluster that was started, and whose socket is bound unless that fails. */
-async function started(
-  options: ClusterOptions<unknown>,
-  prepare: (surroundings: FakeSurroundings) => void = () => {},
-): Promise<ReturnType<typeof rig> & { readonly start: unknown }> {
+async function started(options: ClusterOptions<unknown>, prepare: (surroundings: FakeSurroundings) => void = () => {}): Promise<ReturnType<typeof rig> & { readonly start: unknown }> {
   const parts = rig({ name: 'a', ...options })
   prepare(parts.surroundings)
   return { ...parts, start: await outcome(parts.cluster.start()) }
@@ -213,50 +180,31 @@ async function started(
 
 describe('The socket', () => {
   it('is bound to what the options say, and others are told the address that can be reached', async () => {
-    const {
-      cluster,
-      surroundings: { transports },
-    } = await started({ port: 0, unref: true })
+    const { cluster, surroundings: { transports } } = await started({ port: 0, unref: true })
     expect(transports.map(({ options }) => options)).toEqual([{ host: '0.0.0.0', port: 0, unref: true }])
     expect(cluster.self).toMatchObject({ address: '10.0.0.9:40000', incarnation: 1_767_225_600_000 })
   })
 
   it('is bound to the first address of a host name, and others are told the first of the advertised one, with its port', async () => {
-    const { cluster, surroundings } = await started(
-      { host: 'inside', advertise: { host: 'outside', port: 99 } },
-      (to) =>
-        answer(to, {
-          inside: () => Promise.resolve(['10.0.0.4', '10.0.0.5']),
-          outside: () => Promise.resolve(['192.0.2.1', '192.0.2.2']),
-        }),
-    )
+    const { cluster, surroundings } = await started({ host: 'inside', advertise: { host: 'outside', port: 99 } }, (to) =>
+      answer(to, { inside: () => Promise.resolve(['10.0.0.4', '10.0.0.5']), outside: () => Promise.resolve(['192.0.2.1', '192.0.2.2']) }))
     expect(surroundings.transports[0]?.bound).toEqual({ host: '10.0.0.4', port: 7390 })
     expect(cluster.self.address).toBe('192.0.2.1:99')
   })
 
-  it.each([
-    [{ host: '192.0.2.1' }, '192.0.2.1:7390'],
-    [{ port: 99 }, '10.0.0.9:99'],
-  ])('and what is advertised make up the address together: %j', async (advertise, address) => {
-    expect((await started({ advertise })).cluster.self.address).toBe(address)
-  })
+  it.each([[{ host: '192.0.2.1' }, '192.0.2.1:7390'], [{ port: 99 }, '10.0.0.9:99']])(
+    'and what is advertised make up the address together: %j', async (advertise, address) => {
+      expect((await started({ advertise })).cluster.self.address).toBe(address)
+    })
 
   it.each([
-    ['host', { host: 'nowhere' }],
-    ['advertise.host', { host: '10.0.0.1', advertise: { host: 'nowhere' } }],
-  ])(
-    'is not bound where the %s cannot be looked up: start() rejects with the reason of the system',
-    async (option, options) => {
-      const cause = systemError('ENOTFOUND')
-      const { start, surroundings } = await started(options, (to) =>
-        answer(to, { nowhere: () => Promise.reject(cause) }),
-      )
-      expect(start).toMatchObject({
-        rejected: { code: 'ROLLCALL_ADDRESS', message: `${option}: nowhere cannot be looked up (ENOTFOUND)`, cause },
-      })
-      expect(surroundings.transports).toEqual([])
-    },
-  )
+    ['host', { host: 'nowhere' }], ['advertise.host', { host: '10.0.0.1', advertise: { host: 'nowhere' } }],
+  ])('is not bound where the %s cannot be looked up: start() rejects with the reason of the system', async (option, options) => {
+    const cause = systemError('ENOTFOUND')
+    const { start, surroundings } = await started(options, (to) => answer(to, { nowhere: () => Promise.reject(cause) }))
+    expect(start).toMatchObject({ rejected: { code: 'ROLLCALL_ADDRESS', message: `${option}: nowhere cannot be looked up (ENOTFOUND)`, cause } })
+    expect(surroundings.transports).toEqual([])
+  })
 
   it('is not bound where a host name has no address', async () => {
     const { start } = await started({ host: 'empty' }, (to) => answer(to, { empty: () => Promise.resolve([]) }))
@@ -264,49 +212,33 @@ describe('The socket', () => {
   })
 
   it.each([
-    [
-      'EADDRINUSE',
-      'another process has this port; end it, or set port to another one, or to 0 for any free port. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()',
-    ],
+    ['EADDRINUSE', 'another process has this port; end it, or set port to another one, or to 0 for any free port. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()'],
     ['EACCES', 'this process may not take this port; set port to one above 1023'],
-  ])(
-    'that cannot be bound ends the start with the reason of the system, %s, and says what to do',
-    async (code, todo) => {
-      const cause = systemError(code)
-      const { start, cluster } = await started({ host: '10.0.0.1', port: 80 }, (to) => void (to.bindFailure = cause))
-      expect(start).toMatchObject({
-        rejected: { code: 'ROLLCALL_ADDRESS', message: `10.0.0.1 port 80 cannot be bound (${code}): ${todo}`, cause },
-      })
-      expect(cluster.state).toBe('closed')
-    },
-  )
-
-  it.each(['224.0.0.1', '0.0.0.0', '::', '255.255.255.255'])(
-    'is freed again where others would be told %s',
-    async (host) => {
-      const { start, surroundings } = await started({ advertise: { host } })
-      const message = `${host} cannot be advertised, because it is not the address of one machine; set advertise.host`
-      expect(start).toMatchObject({ rejected: { code: 'ROLLCALL_ADDRESS', message } })
-      expect(surroundings.transports.map(({ closed }) => closed)).toEqual([true])
-    },
-  )
-
-  it.each([
-    [1234.9, 1234],
-    [-5, 0],
-    [1e20, INCARNATION_LIMIT],
-  ])('begins a life at the wall clock, within what an incarnation can be: %d is %d', async (wallClockMs, first) => {
-    const { cluster } = await started({}, (to) => void (to.wallClockMs = wallClockMs))
-    expect(cluster.self.incarnation).toBe(first)
+  ])('that cannot be bound ends the start with the reason of the system, %s, and says what to do', async (code, todo) => {
+    const cause = systemError(code)
+    const { start, cluster } = await started({ host: '10.0.0.1', port: 80 }, (to) => void (to.bindFailure = cause))
+    expect(start).toMatchObject({ rejected: { code: 'ROLLCALL_ADDRESS', message: `10.0.0.1 port 80 cannot be bound (${code}): ${todo}`, cause } })
+    expect(cluster.state).toBe('closed')
   })
+
+  it.each(['224.0.0.1', '0.0.0.0', '::', '255.255.255.255'])('is freed again where others would be told %s', async (host) => {
+    const { start, surroundings } = await started({ advertise: { host } })
+    const message = `${host} cannot be advertised, because it is not the address of one machine; set advertise.host`
+    expect(start).toMatchObject({ rejected: { code: 'ROLLCALL_ADDRESS', message } })
+    expect(surroundings.transports.map(({ closed }) => closed)).toEqual([true])
+  })
+
+  it.each([[1234.9, 1234], [-5, 0], [1e20, INCARNATION_LIMIT]])(
+    'begins a life at the wall clock, within what an incarnation can be: %d is %d', async (wallClockMs, first) => {
+      const { cluster } = await started({}, (to) => void (to.wallClockMs = wallClockMs))
+      expect(cluster.self.incarnation).toBe(first)
+    })
 
   it('has others told the metadata that was set while it was being bound', async () => {
     const town = new Town()
     const [first] = await town.members(1)
     const told: string[] = []
-    first
-      .on('join', ({ metadata }) => told.push(`join ${metadata}`))
-      .on('update', ({ metadata }) => told.push(`update ${metadata}`))
+    first.on('join', ({ metadata }) => told.push(`join ${metadata}`)).on('update', ({ metadata }) => told.push(`update ${metadata}`))
     const second = town.make('m1', { seeds: [first.self.address], metadata: 'old' })
     const starting = second.start()
     await second.setMetadata('new')
@@ -316,12 +248,7 @@ describe('The socket', () => {
   })
 
   it('has its datagrams answered, and what it complains of counted', async () => {
-    const {
-      cluster,
-      surroundings: {
-        transports: [transport],
-      },
-    } = await started({})
+    const { cluster, surroundings: { transports: [transport] } } = await started({})
     const from = { host: '10.0.0.2', port: 2 }
     const hello: Message = { kind: 'hello', nonce: nonce(1), purpose: 'join' }
     transport?.handlers.datagram(from, CODEC.encode({ sender: claim('b'), message: hello, updates: [] }))
@@ -414,12 +341,10 @@ describe('A start', () => {
     expect(await outcome(starting)).toMatchObject({
       rejected: {
         message: [
-          'no seed sent its member list within 300 ms:',
-          '10.0.0.2: 10.0.0.2:7390 no answer',
-          'hangs: the DNS lookup has not finished',
+          'no seed sent its member list within 300 ms:', '10.0.0.2: 10.0.0.2:7390 no answer', 'hangs: the DNS lookup has not finished',
           'fails: cannot be looked up (ENOTFOUND)',
           'where there is no answer, no member runs there yet, the address is wrong, UDP is blocked, or the seed refuses this member (cluster "test", no key): give this member the same options cluster and keys as the seed, and check the seed\'s own warnings',
-          "to find out which, run this with the seed's cluster name and key, if any, in ROLLCALL_CLUSTER and ROLLCALL_KEY: npx rollcall why 10.0.0.9:7390 10.0.0.2:7390",
+          'to find out which, run this with the seed\'s cluster name and key, if any, in ROLLCALL_CLUSTER and ROLLCALL_KEY: npx rollcall why 10.0.0.9:7390 10.0.0.2:7390',
         ].join('\n  '),
       },
     })
@@ -460,14 +385,10 @@ describe('A start', () => {
       expect(await outcome(starting)).toBe('pending')
       await pass(1000, ...OTHERS)
       expect(await outcome(starting)).toEqual({ joined: false, size: 1 })
-      expect(warnings).toEqual([
-        [
-          'ROLLCALL_NO_SEED no seed has sent its member list yet, and this member keeps trying:',
-          ...OTHERS.map(
-            (address) => `${address}: refuses: no process listens at this port, or a firewall rejects the packets`,
-          ),
-        ].join('\n  '),
-      ])
+      expect(warnings).toEqual([[
+        'ROLLCALL_NO_SEED no seed has sent its member list yet, and this member keeps trying:',
+        ...OTHERS.map((address) => `${address}: refuses: no process listens at this port, or a firewall rejects the packets`),
+      ].join('\n  ')])
     })
 
     it('waits its whole time where one of them is silent, or a seed is required', async () => {
@@ -478,32 +399,19 @@ describe('A start', () => {
       await required.pass(4900, ...OTHERS)
       expect(await outcome(required.starting)).toBe('pending')
       await required.pass(5000, ...OTHERS)
-      expect(await outcome(required.starting)).toMatchObject({
-        rejected: { message: expect.stringContaining('10.0.0.2:7390: refuses') as string },
-      })
+      expect(await outcome(required.starting)).toMatchObject({ rejected: { message: expect.stringContaining('10.0.0.2:7390: refuses') as string } })
     })
 
     it('says what is known of each: what the system said, and that what comes from there is foreign', async () => {
       const { surroundings, warnings, starting } = await greeting({ seeds: OTHERS })
       surroundings.runTo(4000)
       const [transport] = surroundings.transports
-      transport?.handlers.trouble({
-        type: 'send-failed',
-        to: { host: '10.0.0.2', port: 7390 },
-        cause: systemError('EPERM'),
-      })
-      const foreign = new WireCodec({ cluster: 'another' }).encode({
-        sender: claim('b'),
-        message: { kind: 'gossip' },
-        updates: [],
-      })
+      transport?.handlers.trouble({ type: 'send-failed', to: { host: '10.0.0.2', port: 7390 }, cause: systemError('EPERM') })
+      const foreign = new WireCodec({ cluster: 'another' }).encode({ sender: claim('b'), message: { kind: 'gossip' }, updates: [] })
       transport?.handlers.datagram({ host: '10.0.0.3', port: 7390 }, foreign)
       surroundings.runTo(5000)
       await outcome(starting)
-      expect(warnings.at(-1)?.split('\n  ').slice(1)).toEqual([
-        '10.0.0.2:7390: cannot be sent to (EPERM)',
-        '10.0.0.3:7390: belongs to another cluster',
-      ])
+      expect(warnings.at(-1)?.split('\n  ').slice(1)).toEqual(['10.0.0.2:7390: cannot be sent to (EPERM)', '10.0.0.3:7390: belongs to another cluster'])
     })
   })
 
@@ -514,11 +422,7 @@ describe('A start', () => {
   ])('says of a seed that does not answer but is heard: it %s', async (says, own, theirs) => {
     const { surroundings, warnings, starting } = await greeting({ seeds: ['10.0.0.2'], keys: own })
     const ring = newRing({ cluster: 'test', ...keyOptionsOf({ keys: theirs }, []) }, surroundings)
-    const datagram = new WireCodec({ cluster: 'test', ring }).encode({
-      sender: claim('b'),
-      message: { kind: 'gossip' },
-      updates: [],
-    })
+    const datagram = new WireCodec({ cluster: 'test', ring }).encode({ sender: claim('b'), message: { kind: 'gossip' }, updates: [] })
     surroundings.transports[0]?.handlers.datagram({ host: '10.0.0.2', port: 7390 }, datagram)
     surroundings.runTo(5000)
     await outcome(starting)
@@ -559,17 +463,9 @@ describe('Wrong arguments', () => {
   const no = {} as unknown as AbortSignal
 
   it.each<[string, (cluster: Cluster) => unknown, string]>([
-    [
-      'start',
-      (cluster) => cluster.start({ required: 'yes' as unknown as boolean }),
-      'required must be true or false; got "yes"',
-    ],
+    ['start', (cluster) => cluster.start({ required: 'yes' as unknown as boolean }), 'required must be true or false; got "yes"'],
     ['leave', (cluster) => cluster.leave({ timeoutMs: -1 }), 'timeoutMs must be a number from 0 to 2147483647; got -1'],
-    [
-      'waitFor',
-      (cluster) => cluster.waitFor('b', { timeoutMs: -1 }),
-      'timeoutMs must be a number from 0 to 2147483647; got -1',
-    ],
+    ['waitFor', (cluster) => cluster.waitFor('b', { timeoutMs: -1 }), 'timeoutMs must be a number from 0 to 2147483647; got -1'],
     ['events', (cluster) => cluster.events({ signal: no }), 'signal must be an AbortSignal; got {}'],
   ])('of %s() are refused and change nothing', async (method, call, problem) => {
     const { cluster, surroundings } = rig()
@@ -594,25 +490,13 @@ describe('A cluster at a public address', () => {
   }
 
   it.each(['93.184.216.34', '2a00:1450::17'])('warns once where it has no keys: %s', async (host) => {
-    expect(await warned(host)).toEqual([
-      expect.stringMatching(/^ROLLCALL_KEY: .*public.*give all members the same keys$/),
-    ])
+    expect(await warned(host)).toEqual([expect.stringMatching(/^ROLLCALL_KEY: .*public.*give all members the same keys$/)])
   })
 
-  it('does not warn where it has keys', async () =>
-    expect(await warned('93.184.216.34', { keys: [new Uint8Array(32)] })).toEqual([]))
+  it('does not warn where it has keys', async () => expect(await warned('93.184.216.34', { keys: [new Uint8Array(32)] })).toEqual([]))
 
-  it.each([
-    '10.1.2.3',
-    '172.31.0.1',
-    '192.168.1.1',
-    '100.64.0.1',
-    '169.254.1.1',
-    '127.0.0.1',
-    'fd00::1',
-    'fe80::1',
-    '::1',
-  ])('does not warn at one that is not public: %s', async (host) => expect(await warned(host)).toEqual([]))
+  it.each(['10.1.2.3', '172.31.0.1', '192.168.1.1', '100.64.0.1', '169.254.1.1', '127.0.0.1', 'fd00::1', 'fe80::1', '::1'])(
+    'does not warn at one that is not public: %s', async (host) => expect(await warned(host)).toEqual([]))
 })
 
 describe('A cluster and loopback addresses', () => {
@@ -631,16 +515,11 @@ describe('A cluster and loopback addresses', () => {
 
   it('warns, once a minute, where its seeds are elsewhere', async () => {
     const problem = 'this member advertises the loopback address 127.0.0.1:7390, which other machines cannot reach'
-    expect(await warned('127.0.0.1', '10.0.0.2')).toEqual([
-      `${problem}; set advertise.host, and do not give a loopback address as host`,
-    ])
+    expect(await warned('127.0.0.1', '10.0.0.2')).toEqual([`${problem}; set advertise.host, and do not give a loopback address as host`])
   })
 
-  it.each([
-    ['127.0.0.1', '127.0.0.1:1'],
-    ['10.0.0.1', '10.0.0.2'],
-    ['10.0.0.1', '127.0.0.1'],
-  ])('does not warn at %s where its seed is %s', async (host, seed) => {
-    expect(await warned(host, seed)).toEqual([])
-  })
+  it.each([['127.0.0.1', '127.0.0.1:1'], ['10.0.0.1', '10.0.0.2'], ['10.0.0.1', '127.0.0.1']])(
+    'does not warn at %s where its seed is %s', async (host, seed) => {
+      expect(await warned(host, seed)).toEqual([])
+    })
 })

@@ -11,12 +11,7 @@ import { addressOf, claimOf, Town } from './virtual-clusters.ts'
 const words = (cluster: Cluster): readonly string[] => cluster.departed().map(({ name, reason }) => `${name} ${reason}`)
 
 /** m0 and m1 see one another, m2 has failed and m3 has left. */
-async function afterwards(): Promise<{
-  readonly town: Town
-  readonly first: Cluster
-  readonly second: Cluster
-  readonly failed: Cluster
-}> {
+async function afterwards(): Promise<{ readonly town: Town; readonly first: Cluster; readonly second: Cluster; readonly failed: Cluster }> {
   const town = new Town()
   const [first, second, third, fourth] = (await town.members(4)) as readonly [Cluster, Cluster, Cluster, Cluster]
   await town.settled(fourth.leave())
@@ -27,23 +22,11 @@ async function afterwards(): Promise<{
 
 describe('Those who departed', () => {
   it('are told with who and where they were, how they went and for how long they have been gone, sorted by name', () => {
-    const about = (name: string, state: 'failed' | 'left', heldSince: number) => ({
-      claim: claim(name, { state, incarnation: 7, address: { host: '::1', port: 9 } }),
-      heldSince: heldSince as Instant,
-      returns: 2,
-    })
+    const about = (name: string, state: 'failed' | 'left', heldSince: number) =>
+      ({ claim: claim(name, { state, incarnation: 7, address: { host: '::1', port: 9 } }), heldSince: heldSince as Instant, returns: 2 })
     const departed = departedMembers([about('c', 'left', 40), about('b', 'failed', 90)], 100)
     expect(departed).toEqual([
-      expect.objectContaining({
-        name: 'b',
-        host: '::1',
-        port: 9,
-        address: '[::1]:9',
-        incarnation: 7,
-        reason: 'failed',
-        forMs: 10,
-        returns: 2,
-      }),
+      expect.objectContaining({ name: 'b', host: '::1', port: 9, address: '[::1]:9', incarnation: 7, reason: 'failed', forMs: 10, returns: 2 }),
       expect.objectContaining({ name: 'c', reason: 'left', forMs: 60 }),
     ])
     expect([departed, ...departed].every((each) => Object.isFrozen(each))).toBe(true)
@@ -67,12 +50,7 @@ describe('Those who departed', () => {
 
 describe('A failure', () => {
   it('counts as one of the last hour however it was noticed: by others, by the process itself, or by an observer alone', async () => {
-    const sim = new Simulation({
-      seed: 1,
-      members: ['m0', 'm1', 'eye'],
-      options: (name) => (name === 'eye' ? { observe: true, seeds: ['m0'] } : {}),
-      checks: false,
-    })
+    const sim = new Simulation({ seed: 1, members: ['m0', 'm1', 'eye'], options: (name) => (name === 'eye' ? { observe: true, seeds: ['m0'] } : {}), checks: false })
     await sim.run(5000)
     sim.exit('m1')
     await sim.run(30_000)
@@ -97,11 +75,7 @@ describe('A process that crashes and is started again at once, again and again',
     }
     await sim.run(10_000)
     const { joins, leaves, failedLately } = sim.cluster('m0').stats()
-    expect({ joins, leaves, failedLately }).toEqual({
-      joins: 6,
-      leaves: { left: 0, failed: 0, replaced: 4 },
-      failedLately: 0,
-    })
+    expect({ joins, leaves, failedLately }).toEqual({ joins: 6, leaves: { left: 0, failed: 0, replaced: 4 }, failedLately: 0 })
   })
 })
 
@@ -135,8 +109,7 @@ describe('Forgetting', () => {
     await town.run(60_000)
     expect(await first.forget('m2')).toBe(true)
     const joins: string[] = []
-    for (const cluster of [first, second])
-      cluster.on('join', ({ name }) => joins.push(`${cluster.self.name} sees ${name}`))
+    for (const cluster of [first, second]) cluster.on('join', ({ name }) => joins.push(`${cluster.self.name} sees ${name}`))
     // It says what it said before it failed, and learns from whoever remembers that this is outdated.
     const back = await town.stranger('m2')
     back.life = claimOf(failed)
@@ -169,12 +142,7 @@ describe('The round-trip time', () => {
     expect(known?.smoothedMs).toBeLessThan(2)
     expect(known?.variationMs).toBeLessThan(1)
     expect(Object.isFrozen(known)).toBe(true)
-    expect(['m0', 'm2', 'm3', 'nobody'].map((name) => first.rtt(name))).toEqual([
-      undefined,
-      undefined,
-      undefined,
-      undefined,
-    ])
+    expect(['m0', 'm2', 'm3', 'nobody'].map((name) => first.rtt(name))).toEqual([undefined, undefined, undefined, undefined])
     expect(town.make('alone').rtt('m1')).toBeUndefined()
   })
 })
@@ -184,20 +152,13 @@ describe('How things stand', () => {
     const { town, first } = await afterwards()
     await town.run(90_000)
     expect(first.stats()).toMatchObject({
-      incarnation: first.self.incarnation,
-      localHealth: 0,
-      queues: { updates: 0, relays: 0 },
-      loop: { timesLate: 0 },
-      members: { alive: 2, suspect: 0, failed: 1, left: 1 },
+      incarnation: first.self.incarnation, localHealth: 0, queues: { updates: 0, relays: 0 },
+      loop: { timesLate: 0 }, members: { alive: 2, suspect: 0, failed: 1, left: 1 },
     })
     const { sent, received } = first.stats()
-    const sum = (byKind: typeof sent.byKind, part: keyof Traffic): number =>
-      Object.values(byKind).reduce((total, traffic) => total + traffic[part], 0)
+    const sum = (byKind: typeof sent.byKind, part: keyof Traffic): number => Object.values(byKind).reduce((total, traffic) => total + traffic[part], 0)
     expect([sum(sent.byKind, 'packets'), sum(sent.byKind, 'bytes')]).toEqual([sent.packets, sent.bytes])
-    expect([sum(received.byKind, 'packets'), sum(received.byKind, 'bytes')]).toEqual([
-      received.accepted,
-      received.bytes,
-    ])
+    expect([sum(received.byKind, 'packets'), sum(received.byKind, 'bytes')]).toEqual([received.accepted, received.bytes])
     expect(sent.byKind.ping.packets).toBeGreaterThan(80)
   })
 
@@ -205,15 +166,11 @@ describe('How things stand', () => {
     const town = new Town()
     const first = town.make('m0')
     await town.settled(first.start())
-    const [second, third] = ['m1', 'm2'].map((name) =>
-      town.make(name, { seeds: [first.self.address, '192.0.2.1'] }),
-    ) as [Cluster, Cluster]
+    const [second, third] = ['m1', 'm2'].map((name) => town.make(name, { seeds: [first.self.address, '192.0.2.1'] })) as [Cluster, Cluster]
     await town.settled(Promise.all([second.start(), third.start()]))
     await town.settled(Promise.all([first, second].map((cluster) => cluster.waitFor(({ length }) => length === 3))))
     const most = { probes: 0, relays: 0, updates: 0, greetings: 0, suspect: 0 }
-    town.world.network.partition(
-      [['m0', 'm1'], ['m2']].map((names) => names.map((name) => town.world.network.named(name) as Machine)),
-    )
+    town.world.network.partition([['m0', 'm1'], ['m2']].map((names) => names.map((name) => town.world.network.named(name) as Machine)))
     for (let step = 0; step < 600; step++) {
       await town.run(10)
       for (const { queues, members } of [first.stats(), second.stats()]) {

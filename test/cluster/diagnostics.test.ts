@@ -31,9 +31,7 @@ afterEach(() => {
 })
 
 const self = memberOf(claim('a'), 'alive', null)
-const member = memberOf(claim('b', { incarnation: 7, address: { host: '10.0.0.2', port: 2 } }), 'alive', {
-  role: 'api',
-})
+const member = memberOf(claim('b', { incarnation: 7, address: { host: '10.0.0.2', port: 2 } }), 'alive', { role: 'api' })
 const warning = new RollcallError('ROLLCALL_ADDRESS', 'something is wrong')
 
 const MESSAGES: readonly (readonly [DiagnosticsMessage, string])[] = [
@@ -44,10 +42,8 @@ const MESSAGES: readonly (readonly [DiagnosticsMessage, string])[] = [
   [{ type: 'recover', self, member }, 'a: recover b at 10.0.0.2:2, incarnation 7'],
   [{ type: 'warning', self, warning }, 'a: warning ROLLCALL_ADDRESS something is wrong'],
   [{ type: 'close', self, reason: undefined }, 'a: close'],
-  [
-    { type: 'close', self, reason: new RollcallError('ROLLCALL_NO_SEED', 'none:\n  b: no answer\n  c: no answer') },
-    'a: close ROLLCALL_NO_SEED none:; b: no answer; c: no answer',
-  ],
+  [{ type: 'close', self, reason: new RollcallError('ROLLCALL_NO_SEED', 'none:\n  b: no answer\n  c: no answer') },
+    'a: close ROLLCALL_NO_SEED none:; b: no answer; c: no answer'],
 ]
 
 describe('A transition', () => {
@@ -65,12 +61,7 @@ describe('A transition', () => {
 
   it('is not even made a message of where nobody subscribes', () => {
     let copies = 0
-    const notice = {
-      type: 'join',
-      get member() {
-        return (copies++, member)
-      },
-    } as const
+    const notice = { type: 'join', get member() { return copies++, member } } as const
     publish(self, notice)
     expect(copies).toBe(0)
     listen('join')
@@ -86,10 +77,7 @@ describe('The channels of clusters', () => {
     const heard = listen(...TYPES)
     const told: string[] = []
     const note = (what: string): void => void told.push(`${what} ${heard.length}`)
-    first
-      .on('update', () => note('update'))
-      .on('leave', () => note('leave'))
-      .on('close', () => note('close'))
+    first.on('update', () => note('update')).on('leave', () => note('leave')).on('close', () => note('close'))
     await town.settled((second as typeof first).setMetadata('new'))
     await town.settled((second as typeof first).leave())
     await town.settled(first.waitFor(({ length }) => length === 1))
@@ -112,9 +100,7 @@ describe('The channels of clusters', () => {
     const deaf = await run()
     const heard = listen('suspect', 'recover')
     expect(await run()).toBe(deaf)
-    const kinds = heard.flatMap((message) =>
-      message.type === 'suspect' || message.type === 'recover' ? `${message.type} ${message.member.name}` : [],
-    )
+    const kinds = heard.flatMap((message) => (message.type === 'suspect' || message.type === 'recover' ? `${message.type} ${message.member.name}` : []))
     expect(new Set(kinds)).toEqual(new Set(['suspect m2', 'recover m2']))
   })
 })

@@ -19,9 +19,7 @@ const LABEL = '[a-zA-Z_][a-zA-Z0-9_]*'
 const VALUE = String.raw`"(?:[^"\\\n]|\\[\\n"])*"`
 const HELP = new RegExp(String.raw`^# HELP (${METRIC}) ((?:[^\\]|\\[\\n])*)$`)
 const TYPE = new RegExp(`^# TYPE (${METRIC}) (counter|gauge|histogram|summary|untyped)$`)
-const SAMPLE = new RegExp(
-  String.raw`^(${METRIC})(?:\{((?:${LABEL}=${VALUE})(?:,${LABEL}=${VALUE})*),?\})? ([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?|[-+]?Inf|NaN)$`,
-)
+const SAMPLE = new RegExp(String.raw`^(${METRIC})(?:\{((?:${LABEL}=${VALUE})(?:,${LABEL}=${VALUE})*),?\})? ([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?|[-+]?Inf|NaN)$`)
 const PAIR = new RegExp(`(${LABEL})=(${VALUE})`, 'g')
 
 /** Key: the name of the metric. */
@@ -53,9 +51,7 @@ function setOnce<Value>(map: Map<string, Value>, key: string, value: Value): voi
 }
 
 function labelsOf(text: string): Readonly<Record<string, string>> {
-  const pairs = [...text.matchAll(PAIR)].map(
-    ([, name, quoted]) => [name as string, unescaped(quoted as string)] as const,
-  )
+  const pairs = [...text.matchAll(PAIR)].map(([, name, quoted]) => [name as string, unescaped(quoted as string)] as const)
   if (new Set(pairs.map(([name]) => name)).size !== pairs.length) throw new Error(`a label is there twice: ${text}`)
   return Object.fromEntries(pairs)
 }

@@ -3,16 +3,7 @@ import { Settling } from '../../sim/kernel/settle.ts'
 import { type Member, memberOf } from '../../src/client/member.ts'
 import type { Randomness } from '../../src/protocol/tools/random.ts'
 import type { Address } from '../../src/protocol/types.ts'
-import type {
-  BindOptions,
-  ClusterWatch,
-  LeaveSignal,
-  StoredFile,
-  Surroundings,
-  Timer,
-  Transport,
-  TransportHandlers,
-} from '../../src/surroundings.ts'
+import type { BindOptions, ClusterWatch, LeaveSignal, StoredFile, Surroundings, Timer, Transport, TransportHandlers } from '../../src/surroundings.ts'
 import { claim, randomnessFrom } from '../protocol/support.ts'
 
 export class FakeTimer implements Timer {
@@ -92,10 +83,7 @@ export class FakeSurroundings implements Surroundings {
   /** What would be called if the process exited. */
   readonly lasts: Set<() => void> = new Set()
   /** What would be called at signals. */
-  readonly signals: Set<{
-    readonly signals: readonly LeaveSignal[]
-    readonly leave: (ends: boolean) => Promise<unknown>
-  }> = new Set()
+  readonly signals: Set<{ readonly signals: readonly LeaveSignal[]; readonly leave: (ends: boolean) => Promise<unknown> }> = new Set()
   readonly randomness: Randomness = randomnessFrom(1)
   /** How often user code was announced. */
   handedOvers = 0
@@ -187,18 +175,13 @@ export class FakeSurroundings implements Surroundings {
 
   /** When the armed timers are due, the earliest first. */
   get armed(): readonly number[] {
-    return this.timers
-      .filter(({ state }) => state === 'armed')
-      .map(({ dueMs }) => dueMs)
-      .sort((a, b) => a - b)
+    return this.timers.filter(({ state }) => state === 'armed').map(({ dueMs }) => dueMs).sort((a, b) => a - b)
   }
 
   /** Moves time on and fires what is due, the earliest first. */
   runTo(ms: number): void {
     for (;;) {
-      const [next] = this.timers
-        .filter(({ state, dueMs }) => state === 'armed' && dueMs <= ms)
-        .sort((a, b) => a.dueMs - b.dueMs)
+      const [next] = this.timers.filter(({ state, dueMs }) => state === 'armed' && dueMs <= ms).sort((a, b) => a.dueMs - b.dueMs)
       if (next === undefined) break
       this.nowMs = Math.max(this.nowMs, next.dueMs)
       next.fire()
@@ -246,10 +229,7 @@ export async function settle(): Promise<void> {
 /** What has become of a promise by now: its value, `{ rejected }`, or 'pending'. */
 export async function outcome(promise: Promise<unknown>): Promise<unknown> {
   let seen: unknown = 'pending'
-  promise.then(
-    (value) => (seen = value),
-    (rejected: unknown) => (seen = { rejected }),
-  )
+  promise.then((value) => (seen = value), (rejected: unknown) => (seen = { rejected }))
   await settle()
   return seen
 }

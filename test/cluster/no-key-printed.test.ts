@@ -17,8 +17,7 @@ const KEY = BYTES.toString('base64')
 /** All that would tell a part of it: eight characters in a row, or three bytes. */
 const PARTS = [
   ...[KEY, BYTES.toString('base64url'), BYTES.toString('hex'), encodeURIComponent(KEY)].flatMap((text) =>
-    Array.from({ length: text.length - 7 }, (_, at) => text.slice(at, at + 8)),
-  ),
+    Array.from({ length: text.length - 7 }, (_, at) => text.slice(at, at + 8))),
   ...Array.from({ length: 30 }, (_, at) => [...BYTES.subarray(at, at + 3)].join(',')),
 ]
 
@@ -62,11 +61,7 @@ const MISTAKES: Readonly<Record<string, () => unknown>> = {
   'as signed bytes': made({ shared: [...new Int8Array(BYTES)] }),
   'as digits of each byte': made({ shared: [...BYTES].map((byte) => byte.toString(16).padStart(2, '0')) }),
   'as a dump of its bytes': made({ shared: inspect(BYTES) }),
-  'as digits with colons': made({
-    shared: BYTES.toString('hex')
-      .replaceAll(/..(?!$)/g, '$&:')
-      .toUpperCase(),
-  }),
+  'as digits with colons': made({ shared: BYTES.toString('hex').replaceAll(/..(?!$)/g, '$&:').toUpperCase() }),
   'deep within an option': made({ advertise: { tls: [{ of: [KEY, BYTES] }] } }),
   'in a list of two in one text': made({ shared: `${KEY},${KEY}` }),
   'as a key of the wrong kind': made({ keys: [{ key: KEY }] }),
@@ -82,15 +77,12 @@ describe('A key that is text', () => {
   it('leaves nothing of its bytes in the memory that small buffers share', () => {
     const pool = Buffer.from('a', 'latin1').buffer
     expect(pool.byteLength).toBeGreaterThan(1000)
-    const keys = Array.from({ length: 4 }, (_, first) =>
-      Buffer.from(Uint8Array.from(BYTES, (byte) => byte ^ (first + 1)).buffer),
-    )
+    const keys = Array.from({ length: 4 }, (_, first) => Buffer.from(Uint8Array.from(BYTES, (byte) => byte ^ (first + 1)).buffer))
     const texts = keys.map((bytes) => btoa(String.fromCharCode(...bytes)))
     const cluster = new Cluster({ keys: texts.slice(0, 3) }, new FakeSurroundings())
     cluster.keys.add(texts[3] as string)
     const shared = new Set([pool, Buffer.from('a', 'latin1').buffer])
-    for (const memory of shared)
-      for (const key of keys) expect(Buffer.from(memory).includes(key.subarray(0, 8))).toBe(false)
+    for (const memory of shared) for (const key of keys) expect(Buffer.from(memory).includes(key.subarray(0, 8))).toBe(false)
   })
 })
 
@@ -142,9 +134,7 @@ describe('A key in the wrong place', () => {
   it('is not printed where Windows repeats it as a path', () => {
     const key = 'ZSJGtCFs9kR3Rb1xyd//GxkyNUrYcp/AAAAAAAAAAAA'
     const message = String.raw`--key-file ${key}: open 'C:\app\ZSJGtCFs9kR3Rb1xyd\GxkyNUrYcp\AAAAAAAAAAAA'`
-    expect(new UsageError(message).message).toBe(
-      String.raw`--key-file what may be a key: open 'C:\app\what may be a key'`,
-    )
+    expect(new UsageError(message).message).toBe(String.raw`--key-file what may be a key: open 'C:\app\what may be a key'`)
   })
 
   it('leaves paths of files in messages of the command line as they are', () => {
@@ -164,14 +154,7 @@ describe('A key in the wrong place', () => {
     const life = '0123456789abcdef'
     const address = '2001:1111:2222:3333:4444:5555:6666:7777'
     const uuid = '123e4567-e89b-12d3-a456-426614174000'
-    for (const text of [
-      `${uuid}, ${uuid}`,
-      `${life} ${life} ${life}`,
-      `${address}, ${address}`,
-      'rollcall-production-eu-west-1-payments-of-today.default.svc',
-      `"${'x'.repeat(100)}"`,
-      '10.0.0.1, 10.0.0.2, 10.0.0.3, 10.0.0.4, 10.0.0.5',
-    ]) {
+    for (const text of [`${uuid}, ${uuid}`, `${life} ${life} ${life}`, `${address}, ${address}`, 'rollcall-production-eu-west-1-payments-of-today.default.svc', `"${'x'.repeat(100)}"`, '10.0.0.1, 10.0.0.2, 10.0.0.3, 10.0.0.4, 10.0.0.5']) {
       expect(withoutKeys(text)).toBe(text)
     }
   })

@@ -25,9 +25,7 @@ async function watched(): Promise<Watched> {
 describe('An observer', () => {
   it('has the members for its list, and not itself, whatever its name', async () => {
     const { observer, members } = await watched()
-    expect(observer.members().map(({ name, address }) => [name, address])).toEqual(
-      members.map(({ self }) => [self.name, self.address]),
-    )
+    expect(observer.members().map(({ name, address }) => [name, address])).toEqual(members.map(({ self }) => [self.name, self.address]))
     expect([observer.size, observer.peers().length, observer.joined]).toEqual([3, 3, true])
     expect(observer.member('m1')?.address).toBe(members[1]?.self.address)
     expect(observer.self.address).not.toBe(members[1]?.self.address)
@@ -36,8 +34,7 @@ describe('An observer', () => {
   it('is told what happens, and nobody is told of it', async () => {
     const { town, members, observer, events } = await watched()
     const heard: string[] = []
-    for (const member of members)
-      member.on('join', ({ name }) => heard.push(name)).on('update', ({ name }) => heard.push(name))
+    for (const member of members) member.on('join', ({ name }) => heard.push(name)).on('update', ({ name }) => heard.push(name))
     await town.settled((members[2] as Cluster).leave())
     await town.run(20_000)
     expect([events.slice(0, 3).sort(), events.slice(3)]).toEqual([['join m0', 'join m1', 'join m2'], ['leave m2 left']])

@@ -7,9 +7,7 @@ async function crashed(): Promise<{ readonly town: Town; readonly first: Cluster
   const town = new Town()
   const [first, , third] = (await town.members(4)) as readonly [Cluster, Cluster, Cluster]
   const told: string[] = []
-  first
-    .on('leave', ({ name }, reason) => told.push(`leave ${name} ${reason}`))
-    .on('join', ({ name }) => told.push(`join ${name}`))
+  first.on('leave', ({ name }, reason) => told.push(`leave ${name} ${reason}`)).on('join', ({ name }) => told.push(`join ${name}`))
   await town.settled(third.close())
   return { town, first, told }
 }

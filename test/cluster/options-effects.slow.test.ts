@@ -20,9 +20,7 @@ const NOWHERE = '10.255.255.1'
 const LONG_MS = 20_000
 
 /** One that has bound its socket and has had its time to join, in surroundings that write everything down. */
-async function alone(
-  options: Options,
-): Promise<{ readonly cluster: Cluster; readonly surroundings: FakeSurroundings; readonly transport: FakeTransport }> {
+async function alone(options: Options): Promise<{ readonly cluster: Cluster; readonly surroundings: FakeSurroundings; readonly transport: FakeTransport }> {
   const surroundings = new FakeSurroundings()
   const cluster = new Cluster(options, surroundings)
   void cluster.start({ joinTimeoutMs: 5 })
@@ -33,10 +31,7 @@ async function alone(
 }
 
 /** Whom a first member sees when a second one has had time to join it; and the two. */
-async function pair(
-  first: Options,
-  second: Options,
-): Promise<{ readonly town: Town; readonly a: Cluster; readonly b: Cluster; seen(): readonly string[] }> {
+async function pair(first: Options, second: Options): Promise<{ readonly town: Town; readonly a: Cluster; readonly b: Cluster; seen(): readonly string[] }> {
   const town = new Town()
   const a = town.make('a', first)
   await town.settled(a.start())
@@ -47,12 +42,7 @@ async function pair(
 }
 
 // The protocol thread and discovery have their own tests.
-const OPTIONS: Effects<
-  Exclude<
-    keyof ClusterOptions<unknown>,
-    keyof ProfileSettings | 'thread' | 'hungAfterMs' | 'mtu' | 'discover' | 'seedsFile'
-  >
-> = {
+const OPTIONS: Effects<Exclude<keyof ClusterOptions<unknown>, keyof ProfileSettings | 'thread' | 'hungAfterMs' | 'mtu' | 'discover' | 'seedsFile'>> = {
   async name() {
     expect((await pair({}, { name: 'called-so' })).seen()).toEqual(['called-so'])
     expect((await alone({})).cluster.self.name).toMatch(/^machine-[0-9a-f]{6}$/)
@@ -150,15 +140,9 @@ const OPTIONS: Effects<
     const kept = async (options: Options): Promise<readonly boolean[]> => {
       const { surroundings, transport } = await alone({ ...options, seeds: [NOWHERE] })
       // While start() is pending the process is kept, whatever this option says.
-      return [
-        transport.options.unref,
-        ...new Set(surroundings.timers.filter(({ state }) => state === 'armed').map(({ unref }) => unref)),
-      ]
+      return [transport.options.unref, ...new Set(surroundings.timers.filter(({ state }) => state === 'armed').map(({ unref }) => unref))]
     }
-    expect([await kept({}), await kept({ unref: true })]).toEqual([
-      [false, false],
-      [true, true],
-    ])
+    expect([await kept({}), await kept({ unref: true })]).toEqual([[false, false], [true, true]])
   },
 
   async leaveOn() {
@@ -184,10 +168,7 @@ const OPTIONS: Effects<
       const { seen, b } = await pair({}, { observe })
       return [seen(), b.members().map(({ name }) => name)]
     }
-    expect([await listed(false), await listed(true)]).toEqual([
-      [['b'], ['a', 'b']],
-      [[], ['a']],
-    ])
+    expect([await listed(false), await listed(true)]).toEqual([[['b'], ['a', 'b']], [[], ['a']]])
   },
 }
 
@@ -297,9 +278,7 @@ describe('An option', () => {
     expect(problemWith('any-other')).toContain('any-other is not an option')
     // None of them is optional any more where a cluster runs on them; the settings have become one.
     const resolved = Object.keys(resolveOptions({})).filter((name) => name !== 'settings' && name !== 'omitted')
-    expect([...resolved, 'profile'].sort()).toEqual(
-      [...Object.keys(OPTIONS), 'thread', 'hungAfterMs', 'mtu', 'discover', 'seedsFile'].sort(),
-    )
+    expect([...resolved, 'profile'].sort()).toEqual([...Object.keys(OPTIONS), 'thread', 'hungAfterMs', 'mtu', 'discover', 'seedsFile'].sort())
   })
 })
 

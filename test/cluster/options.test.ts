@@ -2,14 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { printed } from '../../src/checks.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { RollcallError } from '../../src/errors.ts'
-import {
-  type Profile,
-  PROFILES,
-  profileSettings,
-  SETTING_NAMES,
-  SETTING_RULES,
-  type Settings,
-} from '../../src/protocol/settings/settings.ts'
+import { type Profile, PROFILES, profileSettings, SETTING_NAMES, SETTING_RULES, type Settings } from '../../src/protocol/settings/settings.ts'
 import { RingKey } from '../../src/wire/cipher.ts'
 import { SEALINGS } from '../../src/wire/key-ring.ts'
 
@@ -26,25 +19,9 @@ function problemsOf(written: unknown): readonly string[] {
 }
 
 const DEFAULTS = {
-  name: undefined,
-  host: '0.0.0.0',
-  port: 7390,
-  advertise: { host: undefined, port: undefined },
-  cluster: 'default',
-  seeds: [],
-  allow: undefined,
-  keys: [],
-  sealing: 'accept',
-  settings: profileSettings('lan'),
-  unref: false,
-  leaveOn: [],
-  observe: false,
-  metadata: null,
-  readMetadata: undefined,
-  admit: undefined,
-  thread: false,
-  hungAfterMs: 30_000,
-  omitted: expect.any(Object),
+  name: undefined, host: '0.0.0.0', port: 7390, advertise: { host: undefined, port: undefined }, cluster: 'default', seeds: [], allow: undefined,
+  keys: [], sealing: 'accept', settings: profileSettings('lan'), unref: false, leaveOn: [], observe: false, metadata: null, readMetadata: undefined, admit: undefined,
+  thread: false, hungAfterMs: 30_000, omitted: expect.any(Object),
 }
 
 const LONGEST_HOST = 'h'.repeat(253)
@@ -60,24 +37,7 @@ describe('Options', () => {
   })
 
   it('count as left out where they are undefined, one by one and within advertise', () => {
-    const names = [
-      'name',
-      'host',
-      'port',
-      'advertise',
-      'cluster',
-      'seeds',
-      'keys',
-      'sealing',
-      'profile',
-      'unref',
-      'leaveOn',
-      'observe',
-      'metadata',
-      'readMetadata',
-      'allow',
-      'admit',
-    ]
+    const names = ['name', 'host', 'port', 'advertise', 'cluster', 'seeds', 'keys', 'sealing', 'profile', 'unref', 'leaveOn', 'observe', 'metadata', 'readMetadata', 'allow', 'admit']
     const nothing = Object.fromEntries([...names, ...SETTING_NAMES].map((name) => [name, undefined]))
     expect(resolveOptions(nothing)).toEqual(DEFAULTS)
     expect(resolveOptions({ advertise: { host: undefined, port: undefined } })).toEqual(DEFAULTS)
@@ -96,16 +56,7 @@ describe('Options', () => {
     ['cluster', 'p', { cluster: 'p' }],
     ['cluster', 'p'.repeat(256), { cluster: 'p'.repeat(256) }],
     ['seeds', [], {}],
-    [
-      'seeds',
-      ['a:1', '::1'],
-      {
-        seeds: [
-          { text: 'a:1', host: 'a', port: 1 },
-          { text: '::1', host: '::1', port: 7390 },
-        ],
-      },
-    ],
+    ['seeds', ['a:1', '::1'], { seeds: [{ text: 'a:1', host: 'a', port: 1 }, { text: '::1', host: '::1', port: 7390 }] }],
     ['profile', 'wan', { settings: profileSettings('wan') }],
     ['profile', 'fast', { settings: profileSettings('fast'), thread: true }],
     ['thread', 'true', { thread: true }],
@@ -115,16 +66,7 @@ describe('Options', () => {
     ['metadata', { role: 'api' }, { metadata: { role: 'api' } }],
     ['readMetadata', read, { readMetadata: read }],
     ['admit', read, { admit: read }],
-    [
-      'allow',
-      ['10.0.0.0/8', '::1'],
-      {
-        allow: [
-          { address: '10.0.0.0', bits: 8 },
-          { address: '::1', bits: 128 },
-        ],
-      },
-    ],
+    ['allow', ['10.0.0.0/8', '::1'], { allow: [{ address: '10.0.0.0', bits: 8 }, { address: '::1', bits: 128 }] }],
   ])('take %s as %j', (name, value, changes) => {
     expect(resolveOptions({ [name]: value })).toEqual({ ...DEFAULTS, ...changes })
   })
@@ -174,54 +116,31 @@ describe('Options', () => {
   })
 
   it('are refused part by part where they have parts, each by its path', () => {
-    expect(problemsOf({ advertise: { port: 0 } })).toEqual([
-      'advertise.port must be a whole number from 1 to 65535; got 0',
-    ])
+    expect(problemsOf({ advertise: { port: 0 } })).toEqual(['advertise.port must be a whole number from 1 to 65535; got 0'])
     expect(problemsOf({ advertise: { host: 'a/b', port: undefined, prot: 1 } })).toEqual([
-      'advertise.host must be an IP address (without brackets) or a host name; got "a/b"',
-      'advertise.prot is not an option, did you mean port?; got 1',
+      'advertise.host must be an IP address (without brackets) or a host name; got "a/b"', 'advertise.prot is not an option, did you mean port?; got 1',
     ])
-    expect(
-      problemsOf({ advertise: { host: '/', port: 70_000, prot: 1, toString: 1 } }).map(
-        (problem) => problem.split(' ')[0],
-      ),
-    ).toEqual(['advertise.host', 'advertise.port', 'advertise.prot', 'advertise.toString'])
+    expect(problemsOf({ advertise: { host: '/', port: 70_000, prot: 1, toString: 1 } }).map((problem) => problem.split(' ')[0])).toEqual(
+      ['advertise.host', 'advertise.port', 'advertise.prot', 'advertise.toString'])
   })
 
   it('are refused item by item where they are lists, each by its index', () => {
     expect(problemsOf({ seeds: ['a', 'b:0', 7], allow: ['10.0.0.1', '10.0.0.0/33', 'peers.internal'] })).toEqual([
-      'seeds[1] must be "host" or "host:port"; got "b:0"',
-      'seeds[2] must be "host" or "host:port"; got 7',
+      'seeds[1] must be "host" or "host:port"; got "b:0"', 'seeds[2] must be "host" or "host:port"; got 7',
       'allow[1] must be an IP address or a block of them, such as "10.0.0.0/8"; got "10.0.0.0/33"',
       'allow[2] must be an IP address or a block of them, such as "10.0.0.0/8"; got "peers.internal"',
     ])
   })
 
   it.each([undefined, null, 'api-1', 7, read])('are an object, not %s', (written) => {
-    expect(() => resolveOptions(written)).toThrow(
-      expect.objectContaining({
-        code: 'ROLLCALL_OPTIONS',
-        message: `the options must be an object, such as { name: "api-1" }; got ${printed(written)}`,
-      }),
-    )
+    expect(() => resolveOptions(written)).toThrow(expect.objectContaining({
+      code: 'ROLLCALL_OPTIONS', message: `the options must be an object, such as { name: "api-1" }; got ${printed(written)}`,
+    }))
   })
 
   it('are refused with all problems at once, in the order in which they were written, each with its value', () => {
-    const problems = problemsOf({
-      port: -1,
-      nmae: 'a',
-      seeds: [':0'],
-      probeIntervalMs: 0,
-      name: 'fine',
-      indirectProbes: 1.5,
-    })
-    expect(problems.map((problem) => problem.split(' ')[0])).toEqual([
-      'port',
-      'nmae',
-      'seeds[0]',
-      'probeIntervalMs',
-      'indirectProbes',
-    ])
+    const problems = problemsOf({ port: -1, nmae: 'a', seeds: [':0'], probeIntervalMs: 0, name: 'fine', indirectProbes: 1.5 })
+    expect(problems.map((problem) => problem.split(' ')[0])).toEqual(['port', 'nmae', 'seeds[0]', 'probeIntervalMs', 'indirectProbes'])
     const received = problems.map((problem) => problem.slice(problem.lastIndexOf('got ')))
     expect(received).toEqual(['got -1', 'got "a"', 'got ":0"', 'got 0', 'got 1.5'])
   })
@@ -241,9 +160,7 @@ describe('Options', () => {
 
 describe('Signals in the options', () => {
   it('are those that a process can hear', () => {
-    expect(problemsOf({ leaveOn: ['SIGTERM', 'SIGKILL'] })[0]).toMatch(
-      /^leaveOn\[1\] must be .*SIGTERM.*; got "SIGKILL"$/,
-    )
+    expect(problemsOf({ leaveOn: ['SIGTERM', 'SIGKILL'] })[0]).toMatch(/^leaveOn\[1\] must be .*SIGTERM.*; got "SIGKILL"$/)
   })
 })
 
@@ -277,61 +194,30 @@ describe('Keys in the options', () => {
   })
 
   it.each<[string, unknown, string]>([
-    [
-      'one that is too short',
-      [text, secret.subarray(1)],
-      'keys[1] must be 32 random bytes, or those as base64 or hex text; got 31 bytes',
-    ],
-    [
-      'two that are',
-      ['x', 7],
-      'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 1 characters (if it is a path, pass the contents of the file)\n  keys[1] must be',
-    ],
-    [
-      'the same one twice',
-      [secret, other, text],
-      `keys[2] is the key ${new RingKey(secret).fingerprint}, which is listed twice`,
-    ],
+    ['one that is too short', [text, secret.subarray(1)], 'keys[1] must be 32 random bytes, or those as base64 or hex text; got 31 bytes'],
+    ['two that are', ['x', 7], 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 1 characters (if it is a path, pass the contents of the file)\n  keys[1] must be'],
+    ['the same one twice', [secret, other, text], `keys[2] is the key ${new RingKey(secret).fingerprint}, which is listed twice`],
     ['more than four', [text, text, text, text, text], 'keys must hold at most 4 keys; got 5'],
     ['null', null, 'keys must be a key or an array of keys; got object'],
   ])('are refused with a code of their own where they are %s, and never printed', (_, keys, message) => {
-    expect(refusalOf({ keys })).toMatchObject({
-      code: 'ROLLCALL_KEY',
-      message: expect.stringContaining(message) as string,
-    })
+    expect(refusalOf({ keys })).toMatchObject({ code: 'ROLLCALL_KEY', message: expect.stringContaining(message) as string })
   })
 
   it('are listed among other problems', () => {
     const error = refusalOf({ port: -1, keys: [text.slice(1)], metadata: { at: [read] } })
     expect(error.code).toBe('ROLLCALL_OPTIONS')
-    expect(
-      error.message
-        .split('\n  ')
-        .slice(1)
-        .map((problem) => problem.split(' ')[0]),
-    ).toEqual(['port', 'keys[0]', 'metadata.at[0]'])
+    expect(error.message.split('\n  ').slice(1).map((problem) => problem.split(' ')[0])).toEqual(['port', 'keys[0]', 'metadata.at[0]'])
   })
 
   it('are needed to seal with', () => {
-    expect(problemsOf({ sealing: 'send' })).toEqual([
-      'sealing ("send") needs keys to encrypt with; set the option keys',
-    ])
-    expect(problemsOf({ sealing: 'require', keys: [] })).toEqual([
-      'sealing ("require") needs keys to encrypt with; set the option keys',
-    ])
-    expect(problemsOf({ sealing: 'always', keys: [text] })).toEqual([
-      'sealing must be one of "accept", "send", "require"; got "always"',
-    ])
+    expect(problemsOf({ sealing: 'send' })).toEqual(['sealing ("send") needs keys to encrypt with; set the option keys'])
+    expect(problemsOf({ sealing: 'require', keys: [] })).toEqual(['sealing ("require") needs keys to encrypt with; set the option keys'])
+    expect(problemsOf({ sealing: 'always', keys: [text] })).toEqual(['sealing must be one of "accept", "send", "require"; got "always"'])
   })
 
-  it.each(['key', 'kyes', 'sealingKeys', 'secret'])(
-    'are not printed either where they are called %s, which is no option',
-    (name) => {
-      expect(refusalOf({ [name]: text }).message).toMatch(
-        new RegExp(`\\n {2}${name} is not an option(, did you mean keys\\?|, only [\\w, ]+)$`),
-      )
-    },
-  )
+  it.each(['key', 'kyes', 'sealingKeys', 'secret'])('are not printed either where they are called %s, which is no option', (name) => {
+    expect(refusalOf({ [name]: text }).message).toMatch(new RegExp(`\\n {2}${name} is not an option(, did you mean keys\\?|, only [\\w, ]+)$`))
+  })
 })
 
 describe('Settings', () => {
@@ -347,8 +233,7 @@ describe('Settings', () => {
 
   it.each(SETTING_NAMES)('take %s at both of its bounds', (name) => {
     const { atLeast, atMost } = SETTING_RULES[name]
-    for (const value of [atLeast, atMost])
-      expect(resolveOptions({ ...beside(name), [name]: value }).settings[name]).toBe(value)
+    for (const value of [atLeast, atMost]) expect(resolveOptions({ ...beside(name), [name]: value }).settings[name]).toBe(value)
   })
 
   it.each(SETTING_NAMES)('refuse %s beyond its bounds, as a word, and as no number at all', (name) => {

@@ -15,31 +15,16 @@ import { MOST_BUCKET_BITS, type Wanted } from '../../src/protocol/types.ts'
 import { FakeSurroundings, type FakeTransport, settle } from './fakes.ts'
 import { addressOf, Town } from './virtual-clusters.ts'
 import { Member } from '../protocol/member.ts'
-import {
-  addressOf as placeOf,
-  at,
-  claim,
-  CODEC,
-  LAN,
-  nonce,
-  packet,
-  sequence,
-  STRANGE,
-  tables,
-  update,
-} from '../protocol/support.ts'
+import { addressOf as placeOf, at, claim, CODEC, LAN, nonce, packet, sequence, STRANGE, tables, update } from '../protocol/support.ts'
 
 /** As many updates as surely fit into a datagram. */
 const A_PACKET = 16
 
 function packets<Item>(items: readonly Item[]): readonly (readonly Item[])[] {
-  return Array.from({ length: Math.ceil(items.length / A_PACKET) }, (_, index) =>
-    items.slice(index * A_PACKET, (index + 1) * A_PACKET),
-  )
+  return Array.from({ length: Math.ceil(items.length / A_PACKET) }, (_, index) => items.slice(index * A_PACKET, (index + 1) * A_PACKET))
 }
 
-const named = (count: number, prefix = 'n'): readonly string[] =>
-  Array.from({ length: count }, (_, number) => `${prefix}${number}`)
+const named = (count: number, prefix = 'n'): readonly string[] => Array.from({ length: count }, (_, number) => `${prefix}${number}`)
 
 describe('A rumour that very many have failed', () => {
   const names = named(DOUBTED_LIMIT + 50)
@@ -63,8 +48,7 @@ describe('Names that come and go', () => {
     const [first] = await town.members(3)
     const stranger = await town.stranger()
     for (let wave = 0; wave < 4; wave++) {
-      for (const some of packets(named(GONE_ROOM, `wave-${wave}-`)))
-        stranger.gossip(addressOf(first), ...some.map((name) => update(name, { state: 'left' })))
+      for (const some of packets(named(GONE_ROOM, `wave-${wave}-`))) stranger.gossip(addressOf(first), ...some.map((name) => update(name, { state: 'left' })))
       await town.run(5)
     }
     const { members } = first.stats()
@@ -96,10 +80,7 @@ describe('Metadata that nobody can read', () => {
 describe('A seed whose name stands for very many addresses', () => {
   it('is greeted at so many of them, and that is a warning', async () => {
     const surroundings = new FakeSurroundings()
-    const many = Array.from(
-      { length: SEED_ADDRESSES_LIMIT + 44 },
-      (_, number) => `10.1.${number >> 8}.${number & 0xff}`,
-    )
+    const many = Array.from({ length: SEED_ADDRESSES_LIMIT + 44 }, (_, number) => `10.1.${number >> 8}.${number & 0xff}`)
     surroundings.lookUp = (host) => Promise.resolve(host === 'peers' ? many : [host])
     const cluster = new Cluster({ name: 'a', seeds: ['peers'] }, surroundings)
     const warned: string[] = []
@@ -111,9 +92,7 @@ describe('A seed whose name stands for very many addresses', () => {
     const [transport] = surroundings.transports as [FakeTransport]
     expect(transport.sent.map(({ to }) => to.host)).toEqual(many.slice(0, SEED_ADDRESSES_LIMIT))
     expect(cluster.stats().queues.greetings).toBe(SEED_ADDRESSES_LIMIT)
-    expect(warned).toContain(
-      `ROLLCALL_LIMIT: the seed peers has ${many.length} addresses; only the first ${SEED_ADDRESSES_LIMIT} are contacted`,
-    )
+    expect(warned).toContain(`ROLLCALL_LIMIT: the seed peers has ${many.length} addresses; only the first ${SEED_ADDRESSES_LIMIT} are contacted`)
     await started
     await cluster.close()
   })
@@ -126,18 +105,13 @@ describe('A list that another says is endless', () => {
     const client = new ComparisonClient({ partner, settings: LAN, members: tables().members, records: 1, now: at(0) })
     client.next(at(0))
     const prints = places.map((place) => ({ place, print: 1 }))
-    client.take(
-      { kind: 'compared', nonce: nonce(1), given: { what: 'prints', bits: 0, buckets: [0], prints } },
-      [],
-      at(1),
-    )
+    client.take({ kind: 'compared', nonce: nonce(1), given: { what: 'prints', bits: 0, buckets: [0], prints } }, [], at(1))
     return client
   }
 
   function asked(client: ComparisonClient): readonly number[] {
     const request = client.next(at(1))
-    if (typeof request !== 'object' || request.kind !== 'compare' || request.wanted.what !== 'records')
-      throw new Error('it does not ask for records')
+    if (typeof request !== 'object' || request.kind !== 'compare' || request.wanted.what !== 'records') throw new Error('it does not ask for records')
     return request.wanted.places
   }
 
@@ -155,14 +129,10 @@ describe('A list that another says is endless', () => {
 
   it('brings no more records than that, though several stand in each place', () => {
     const several = 4
-    const names = new Map(
-      named(Math.ceil(RECORD_LIMIT / several) + ASKED_AT_ONCE).map((name) => [hashText(name), name]),
-    )
+    const names = new Map(named(Math.ceil(RECORD_LIMIT / several) + ASKED_AT_ONCE).map((name) => [hashText(name), name]))
     const client = told([...names.keys()])
     while (!client.done) {
-      const given = asked(client).flatMap((place) =>
-        Array.from({ length: several }, () => update(names.get(place) as string)),
-      )
+      const given = asked(client).flatMap((place) => Array.from({ length: several }, () => update(names.get(place) as string)))
       client.take({ kind: 'compared', nonce: nonce(1), given: { what: 'records', absent: [] } }, given, at(1))
     }
     expect(client.findings.updates).toHaveLength(RECORD_LIMIT)
@@ -172,13 +142,7 @@ describe('A list that another says is endless', () => {
 describe('Buckets of a list', () => {
   it('are as many as may be, and a request for more is no message', () => {
     const request = (wanted: Wanted): boolean =>
-      CODEC.decode(
-        CODEC.encode({
-          sender: claim('z'),
-          message: { kind: 'compare', nonce: nonce(1), cookie: new Uint8Array(16), wanted, credit: 1 },
-          updates: [],
-        }),
-      ).ok
+      CODEC.decode(CODEC.encode({ sender: claim('z'), message: { kind: 'compare', nonce: nonce(1), cookie: new Uint8Array(16), wanted, credit: 1 }, updates: [] })).ok
     expect(request({ what: 'sums', bits: MOST_BUCKET_BITS, from: (1 << MOST_BUCKET_BITS) - 1 })).toBe(true)
     expect(request({ what: 'sums', bits: MOST_BUCKET_BITS + 1, from: 0 })).toBe(false)
     expect(request({ what: 'sums', bits: 1, from: 2 })).toBe(false)
@@ -191,13 +155,7 @@ describe('Questions in another’s stead', () => {
     member.answering.delete('c')
     const { name: target, instance: targetInstance } = claim('c')
     for (let number = 0; number < RELAY_LIMIT + 10; number++) {
-      const request = {
-        kind: 'ping-req',
-        sequence: sequence(number),
-        target,
-        targetInstance,
-        address: STRANGE,
-      } as const
+      const request = { kind: 'ping-req', sequence: sequence(number), target, targetInstance, address: STRANGE } as const
       member.hear(packet(claim('z', { life: 9 }), request), STRANGE)
     }
     expect([member.engine.condition.queues.relays, member.pingsTo('c').length]).toEqual([RELAY_LIMIT, RELAY_LIMIT])
@@ -211,16 +169,9 @@ describe('One who claims a member’s name over and over', () => {
       member.gossip('b', update('a', { life: 9, incarnation: 10 * incarnation, address: STRANGE }))
       member.run(100)
     }
-    const asked = new Map(
-      member
-        .pingsTo('a')
-        .map(({ sequence: asking, atMs }) => [Math.min(asking, retryOf(asking)), atMs] as const)
-        .reverse(),
-    )
+    const asked = new Map(member.pingsTo('a').map(({ sequence: asking, atMs }) => [Math.min(asking, retryOf(asking)), atMs] as const).reverse())
     const begins = [...asked.values()].sort((a, b) => a - b)
-    const rests = begins
-      .slice(1)
-      .map((atMs, index) => Math.round((atMs - (begins[index] as number)) / LAN.probeIntervalMs) - 1)
+    const rests = begins.slice(1).map((atMs, index) => Math.round((atMs - (begins[index] as number)) / LAN.probeIntervalMs) - 1)
     expect(rests).toEqual([1, 2, 4, 8].map((factor) => factor * CONFLICT_BACKOFF_INTERVALS))
   })
 })

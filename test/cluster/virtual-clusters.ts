@@ -46,11 +46,7 @@ export class Stranger {
 
   /** The bytes that were sent. */
   send(to: Address, message: Message, ...updates: readonly Update[]): number {
-    return this.sendEncoded(
-      to,
-      message,
-      updates.map((update) => CODEC.encodeUpdate(withFeatures(update))),
-    )
+    return this.sendEncoded(to, message, updates.map((update) => CODEC.encodeUpdate(withFeatures(update))))
   }
 
   sendEncoded(to: Address, message: Message, updates: readonly Uint8Array[]): number {
@@ -109,10 +105,7 @@ export class Town {
   }
 
   /** So many, called m0, m1 and on, each with the first as its seed; they see one another. */
-  async members(
-    count: number,
-    options: Partial<ClusterOptions<unknown>> = {},
-  ): Promise<readonly [Cluster, ...Cluster[]]> {
+  async members(count: number, options: Partial<ClusterOptions<unknown>> = {}): Promise<readonly [Cluster, ...Cluster[]]> {
     const first = this.make('m0', options)
     await this.settled(first.start())
     const seeds = [first.self.address]

@@ -88,13 +88,9 @@ export function contract(driver: ContractDriver): void {
         const { address } = former.self
         await world.settle(former.close())
         const b = world.make({ name: 'b', seeds: [address, 'nowhere.invalid:1'] })
-        const failure = await world.settle(
-          b.start({ required: true, joinTimeoutMs: 300 }).catch((error: unknown) => error),
-        )
+        const failure = await world.settle(b.start({ required: true, joinTimeoutMs: 300 }).catch((error: unknown) => error))
         expect(failure).toMatchObject({ code: 'ROLLCALL_NO_SEED' })
-        expect(
-          ['no answer', 'refuses'].some((came) => (failure as Error).message.includes(`${address}: ${came}`)),
-        ).toBe(true)
+        expect(['no answer', 'refuses'].some((came) => (failure as Error).message.includes(`${address}: ${came}`))).toBe(true)
         expect((failure as Error).message).toMatch(/nowhere\.invalid:1: cannot be looked up \(\w+\)/)
         expect(b.state).toBe('closed')
         expect(await world.settle(b.closed)).toBe(failure)
@@ -127,10 +123,7 @@ export function contract(driver: ContractDriver): void {
 
       it('rejects for an address that others could not use, and frees the port', async () => {
         const a = world.make({ name: 'a', advertise: { host: '224.0.0.1' } })
-        await expect(world.settle(a.start())).rejects.toMatchObject({
-          code: 'ROLLCALL_ADDRESS',
-          message: expect.stringContaining('224.0.0.1'),
-        })
+        await expect(world.settle(a.start())).rejects.toMatchObject({ code: 'ROLLCALL_ADDRESS', message: expect.stringContaining('224.0.0.1') })
         await first({ port: a.self.port })
       })
 
@@ -163,10 +156,7 @@ export function contract(driver: ContractDriver): void {
 
       it('rejects wrong arguments and stays idle', async () => {
         const a = world.make({ name: 'a' })
-        await expect(a.start({ joinTimeoutMs: -1 })).rejects.toMatchObject({
-          code: 'ROLLCALL_OPTIONS',
-          message: expect.stringContaining('-1'),
-        })
+        await expect(a.start({ joinTimeoutMs: -1 })).rejects.toMatchObject({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining('-1') })
         expect(a.state).toBe('idle')
         await world.settle(a.start())
       })
@@ -181,11 +171,7 @@ export function contract(driver: ContractDriver): void {
         expect(heard).toEqual(['join b'])
         expect(namesOf(a.members())).toEqual(['a', 'b'])
         expect(namesOf(b.peers())).toEqual(['a'])
-        expect(a.member('b')).toMatchObject({
-          ...b.self,
-          incarnation: a.member('b')?.incarnation,
-          metadata: { role: 'api', bytes: new Uint8Array([1, 2]) },
-        })
+        expect(a.member('b')).toMatchObject({ ...b.self, incarnation: a.member('b')?.incarnation, metadata: { role: 'api', bytes: new Uint8Array([1, 2]) } })
         expect(a.member('b')?.address).toBe(`${b.self.host}:${b.self.port}`)
       })
 
@@ -243,8 +229,7 @@ export function contract(driver: ContractDriver): void {
         const [a, b, c] = await trio()
         const heard = [a, b].map((cluster) => next(cluster, 'leave', 'c'))
         expect(await world.settle(c.leave())).toEqual({ spread: true })
-        for (const [member, reason] of await world.settle(Promise.all(heard)))
-          expect([member.state, reason]).toEqual(['left', 'left'])
+        for (const [member, reason] of await world.settle(Promise.all(heard))) expect([member.state, reason]).toEqual(['left', 'left'])
         expect(c.state).toBe('closed')
         expect(namesOf(a.members())).toEqual(['a', 'b'])
       })
@@ -256,8 +241,7 @@ export function contract(driver: ContractDriver): void {
         const accusers: string[] = []
         for (const cluster of [a, b]) cluster.on('suspect', (_, accuser) => accusers.push(accuser))
         await world.kill(c)
-        for (const [member, reason] of await world.settle(Promise.all(heard), 20_000))
-          expect([member.state, reason]).toEqual(['failed', 'failed'])
+        for (const [member, reason] of await world.settle(Promise.all(heard), 20_000)) expect([member.state, reason]).toEqual(['failed', 'failed'])
         for (const events of told) expect(events).toEqual(['suspect c', 'leave c failed'])
         expect(accusers).toEqual([expect.stringMatching(/^[ab]$/), expect.stringMatching(/^[ab]$/)])
       })

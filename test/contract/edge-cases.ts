@@ -35,10 +35,7 @@ export function furtherContract(driver: ContractDriver): void {
         }
         await world.settle(a.close())
         // On a loaded machine it may have stalled too.
-        expect(a.history().filter(({ name }) => name !== 'a')).toMatchObject([
-          { name: 'b' },
-          { name: misled.self.address, cause: 'wrong-cluster' },
-        ])
+        expect(a.history().filter(({ name }) => name !== 'a')).toMatchObject([{ name: 'b' }, { name: misled.self.address, cause: 'wrong-cluster' }])
       })
     })
 
@@ -82,9 +79,7 @@ export function furtherContract(driver: ContractDriver): void {
           const { received, sent } = cluster.stats()
           expect(received.packets).toBeGreaterThan(0)
           expect(sent.bytes).toBeGreaterThan(sent.packets)
-          expect(received.accepted + Object.values(received.dropped).reduce((sum, count) => sum + count, 0)).toBe(
-            received.packets,
-          )
+          expect(received.accepted + Object.values(received.dropped).reduce((sum, count) => sum + count, 0)).toBe(received.packets)
         }
       })
 
@@ -92,9 +87,7 @@ export function furtherContract(driver: ContractDriver): void {
         const a = await first()
         const told: string[] = []
         const write = (): void => void told.push('on')
-        a.once('join', () => told.push('once'))
-          .on('join', write)
-          .on('join', write)
+        a.once('join', () => told.push('once')).on('join', write).on('join', write)
         await joined(a, { name: 'b' })
         await world.settle(a.waitFor('b'))
         expect(told.sort()).toEqual(['on', 'on', 'once'])
@@ -111,7 +104,7 @@ export function furtherContract(driver: ContractDriver): void {
         const joining = once(a as never, 'join')
         const all = on(a as never, 'join')
         const b = await joined(a, { name: 'b' })
-        const [member] = (await world.settle(joining)) as [Member]
+        const [member] = await world.settle(joining) as [Member]
         expect(member.name).toBe('b')
         expect((await world.settle(all.next())).value).toEqual([member])
         await all.return?.()
@@ -144,23 +137,14 @@ export function furtherContract(driver: ContractDriver): void {
         for (const cluster of [a, b]) cluster.keys.add(otherKey)
         for (const cluster of [a, b]) cluster.keys.use(otherKey)
         for (const cluster of [a, b]) cluster.keys.remove(key)
-        await world.settle(
-          Promise.all([b.setMetadata('second'), a.waitFor(() => a.member('b')?.metadata === 'second')]),
-        )
+        await world.settle(Promise.all([b.setMetadata('second'), a.waitFor(() => a.member('b')?.metadata === 'second')]))
         const c = await joined(a, { name: 'c', keys: [otherKey] })
         await world.settle(Promise.all([a, b, c].map((cluster) => cluster.waitFor((members) => members.length === 3))))
         await world.settle(b.leave())
         await world.settle(a.waitFor((members) => members.length === 2))
         await world.kill(c)
         await world.settle(a.waitFor((members) => members.length === 1))
-        expect(told.filter((line) => !line.startsWith('suspect'))).toEqual([
-          'join b',
-          'update b',
-          'update b',
-          'join c',
-          'leave b left',
-          'leave c failed',
-        ])
+        expect(told.filter((line) => !line.startsWith('suspect'))).toEqual(['join b', 'update b', 'update b', 'join c', 'leave b left', 'leave c failed'])
         expect(a.stats().received.accepted + a.stats().received.dropped.seal).toBe(a.stats().received.packets)
       })
 
@@ -173,11 +157,7 @@ export function furtherContract(driver: ContractDriver): void {
           const other = world.make({ ...options, seeds: [a.self.address] })
           expect(await world.settle(other.start({ joinTimeoutMs: 300 }))).toEqual({ joined: false, size: 1 })
           const { dropped } = a.stats().received
-          expect([dropped.unsealed, dropped.seal, dropped.cluster].map((count) => count > 0)).toEqual([
-            true,
-            index > 0,
-            index > 1,
-          ])
+          expect([dropped.unsealed, dropped.seal, dropped.cluster].map((count) => count > 0)).toEqual([true, index > 0, index > 1])
           expect(other.size).toBe(1)
         }
         expect(warnings).toEqual(['ROLLCALL_KEY', 'ROLLCALL_KEY', 'ROLLCALL_CLUSTER'])
@@ -250,10 +230,7 @@ export function furtherContract(driver: ContractDriver): void {
         await world.settle(x.setMetadata('alone'))
         const y = await joined(x, { name: 'y' })
         await world.settle(x.waitFor('y'))
-        await world.settle(
-          Promise.all([x.setMetadata('heard'), y.waitFor(() => y.member('x')?.metadata === 'heard')]),
-          1000,
-        )
+        await world.settle(Promise.all([x.setMetadata('heard'), y.waitFor(() => y.member('x')?.metadata === 'heard')]), 1000)
       })
     })
 
@@ -269,9 +246,7 @@ export function furtherContract(driver: ContractDriver): void {
 
       it('rejects after its time, with the reason of its signal, with what the test throws, and when the cluster ends', async () => {
         const a = await first()
-        await expect(world.settle(a.waitFor('z', { timeoutMs: 50 }))).rejects.toMatchObject({
-          code: 'ROLLCALL_TIMEOUT',
-        })
+        await expect(world.settle(a.waitFor('z', { timeoutMs: 50 }))).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
         const abort = new AbortController()
         const aborted = a.waitFor('z', { signal: abort.signal })
         abort.abort(new Error('enough'))
@@ -319,16 +294,7 @@ export function furtherContract(driver: ContractDriver): void {
 
     describe('bad input', () => {
       it('all wrong options are told at once, with the values received', () => {
-        const wrong = {
-          name: ' ',
-          port: 70_000,
-          seeds: ['ok', ':0', 7],
-          profile: 'moon',
-          probeIntervalMs: -5,
-          indirectProbes: 1.5,
-          advertise: { port: 0, hots: 'x' },
-          nmae: 'typo',
-        }
+        const wrong = { name: ' ', port: 70_000, seeds: ['ok', ':0', 7], profile: 'moon', probeIntervalMs: -5, indirectProbes: 1.5, advertise: { port: 0, hots: 'x' }, nmae: 'typo' }
         const make = (): Cluster => world.make(wrong as unknown as ClusterOptions<unknown>)
         expect(make).toThrow(RollcallError)
         let message = ''
@@ -338,37 +304,16 @@ export function furtherContract(driver: ContractDriver): void {
           expect(error).toMatchObject({ code: 'ROLLCALL_OPTIONS' })
           message = (error as Error).message
         }
-        for (const part of [
-          'name',
-          '70000',
-          '":0"',
-          '7',
-          '"moon"',
-          '-5',
-          '1.5',
-          '.port',
-          '.hots is not an option',
-          'nmae is not an option',
-        ])
-          expect(message).toContain(part)
+        for (const part of ['name', '70000', '":0"', '7', '"moon"', '-5', '1.5', '.port', '.hots is not an option', 'nmae is not an option']) expect(message).toContain(part)
       })
 
       it('settings that contradict each other are refused', () => {
-        expect(() => world.make({ probeIntervalMs: 100, probeTimeoutMs: 100 })).toThrow(
-          /probeTimeoutMs \(100\) must be below probeIntervalMs \(100\)/,
-        )
+        expect(() => world.make({ probeIntervalMs: 100, probeTimeoutMs: 100 })).toThrow(/probeTimeoutMs \(100\) must be below probeIntervalMs \(100\)/)
       })
 
       it('metadata that is too large or would arrive different is refused, at the start and later, with its path', async () => {
-        expect(() => world.make({ metadata: 'x'.repeat(513) })).toThrow(
-          expect.objectContaining({ code: 'ROLLCALL_METADATA_SIZE' }),
-        )
-        expect(() => world.make({ metadata: { at: [new Date(0)] } })).toThrow(
-          expect.objectContaining({
-            code: 'ROLLCALL_METADATA_TYPE',
-            message: expect.stringContaining('metadata.at[0]'),
-          }),
-        )
+        expect(() => world.make({ metadata: 'x'.repeat(513) })).toThrow(expect.objectContaining({ code: 'ROLLCALL_METADATA_SIZE' }))
+        expect(() => world.make({ metadata: { at: [new Date(0)] } })).toThrow(expect.objectContaining({ code: 'ROLLCALL_METADATA_TYPE', message: expect.stringContaining('metadata.at[0]') }))
         const a = await first()
         await expect(a.setMetadata({ n: Number.NaN })).rejects.toMatchObject({ code: 'ROLLCALL_METADATA_TYPE' })
         await expect(a.setMetadata('x'.repeat(513))).rejects.toMatchObject({ code: 'ROLLCALL_METADATA_SIZE' })
@@ -376,13 +321,7 @@ export function furtherContract(driver: ContractDriver): void {
       })
 
       it('options that are undefined count as left out', async () => {
-        const a = world.make({
-          name: 'a',
-          seeds: undefined,
-          advertise: undefined,
-          cluster: undefined,
-          probeIntervalMs: undefined,
-        })
+        const a = world.make({ name: 'a', seeds: undefined, advertise: undefined, cluster: undefined, probeIntervalMs: undefined })
         await world.settle(a.start())
         expect(a.size).toBe(1)
       })

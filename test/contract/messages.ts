@@ -93,17 +93,13 @@ export function messagesContract(driver: ContractDriver): void {
 
     it('ask all, and read the answers as they come, until all have answered', async () => {
       const [a, b, c] = await trio()
-      for (const cluster of [b, c])
-        cluster.on('message', ({ reply, data }) => reply(`${cluster.self.name} ${String(data)}`))
+      for (const cluster of [b, c]) cluster.on('message', ({ reply, data }) => reply(`${cluster.self.name} ${String(data)}`))
       const answers: Answer[] = []
       const read = (async () => {
         for await (const answer of a.askAll('?', { timeoutMs: 60_000 })) answers.push(answer)
       })()
       await world.settle(read)
-      expect(answers.map(({ from, data }) => [from.name, data]).sort()).toEqual([
-        ['b', 'b ?'],
-        ['c', 'c ?'],
-      ])
+      expect(answers.map(({ from, data }) => [from.name, data]).sort()).toEqual([['b', 'b ?'], ['c', 'c ?']])
     })
 
     it('ask all in vain where only some reply: the others end the wait when its time is up', async () => {
@@ -120,14 +116,9 @@ export function messagesContract(driver: ContractDriver): void {
     it('are told at once that there is nobody to ask, and when whom they ask is gone', async () => {
       const [a, b] = await trio()
       expect(a.send('nobody', 1)).toBe(false)
-      expect(() => a.send('a', 1)).toThrow(
-        expect.objectContaining({ code: 'ROLLCALL_NO_MEMBER', message: expect.stringContaining('own name') }),
-      )
+      expect(() => a.send('a', 1)).toThrow(expect.objectContaining({ code: 'ROLLCALL_NO_MEMBER', message: expect.stringContaining('own name') }))
       await expect(world.settle(a.ask('nobody', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
-      await expect(world.settle(a.ask('a', 1))).rejects.toMatchObject({
-        code: 'ROLLCALL_NO_MEMBER',
-        message: expect.stringMatching(/own name.*cluster\.self\.name/),
-      })
+      await expect(world.settle(a.ask('a', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER', message: expect.stringMatching(/own name.*cluster\.self\.name/) })
       const arrives = nextAt(b)
       const refused = expect(a.ask('b', 1, { timeoutMs: 60_000 })).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
       await world.settle(arrives)
@@ -148,10 +139,7 @@ export function messagesContract(driver: ContractDriver): void {
 
     it('are told what cannot be sent, and how large it is', async () => {
       const a = await first()
-      const tooLarge = {
-        code: 'ROLLCALL_MESSAGE',
-        message: 'message takes 1003 bytes encoded, the limit is 900; a topic, send() and ask() take up to 1 MiB',
-      }
+      const tooLarge = { code: 'ROLLCALL_MESSAGE', message: 'message takes 1003 bytes encoded, the limit is 900; a topic, send() and ask() take up to 1 MiB' }
       const data = 'x'.repeat(1000)
       expect(() => a.askAll(data)).toThrow(expect.objectContaining(tooLarge))
       await expect(a.broadcast(data)).rejects.toMatchObject(tooLarge)
@@ -210,17 +198,12 @@ export function messagesContract(driver: ContractDriver): void {
       const warnings: string[] = []
       b.on('warning', ({ code }) => warnings.push(code)).on('message', ({ reply }) => reply(OVERSIZE))
       c.on('message', ({ reply }) => reply('fits'))
-      await expect(world.settle(a.ask('b', 1))).rejects.toMatchObject({
-        code: 'ROLLCALL_MESSAGE',
-        message: 'the reply from "b" cannot be sent; see the ROLLCALL_MESSAGE warning on that member',
-      })
+      await expect(world.settle(a.ask('b', 1))).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE', message: 'the reply from "b" cannot be sent; see the ROLLCALL_MESSAGE warning on that member' })
       expect(warnings).toContain('ROLLCALL_MESSAGE')
       const answers: unknown[] = []
-      await world.settle(
-        (async () => {
-          for await (const { from } of a.askAll(1, { timeoutMs: 60_000 })) answers.push(from.name)
-        })(),
-      )
+      await world.settle((async () => {
+        for await (const { from } of a.askAll(1, { timeoutMs: 60_000 })) answers.push(from.name)
+      })())
       expect(answers).toEqual(['c'])
     })
 

@@ -40,16 +40,9 @@ class VirtualContractWorld implements ContractWorld {
 
   make<M>(options: Partial<ClusterOptions<M>> = {}): Cluster<M> {
     const process = this.#process()
-    const surroundings = sharedSurroundings(process, {
-      name: 'machine',
-      uncaught: (error) => process.uncaught(error),
-    } as CodeOwner)
+    const surroundings = sharedSurroundings(process, { name: 'machine', uncaught: (error) => process.uncaught(error) } as CodeOwner)
     // Not 0: the next one would be given the port of one that has ended, where a test wants nobody.
-    const cluster = new Cluster<M>(
-      { port: 20_000 + this.#lives, ...QUICK, ...options },
-      surroundings,
-      this.#clones ? cloningPort(surroundings) : undefined,
-    )
+    const cluster = new Cluster<M>({ port: 20_000 + this.#lives, ...QUICK, ...options }, surroundings, this.#clones ? cloningPort(surroundings) : undefined)
     this.#processes.set(cluster as Cluster, process)
     return cluster
   }
@@ -74,10 +67,7 @@ class VirtualContractWorld implements ContractWorld {
   }
 
   async takenPort(): Promise<number> {
-    const transport = await this.#process().bind(
-      { host: '0.0.0.0', port: 0, unref: false },
-      { datagram: () => {}, trouble: () => {} },
-    )
+    const transport = await this.#process().bind({ host: '0.0.0.0', port: 0, unref: false }, { datagram: () => {}, trouble: () => {} })
     return transport.bound.port
   }
 

@@ -40,11 +40,7 @@ export function eventsOf<M>(cluster: Cluster<M>): string[] {
 }
 
 /** The next event of that kind about a member, with all its arguments. */
-export function next<M, Name extends 'join' | 'leave' | 'update'>(
-  cluster: Cluster<M>,
-  event: Name,
-  name: string,
-): Promise<Parameters<ClusterEvents<M>[Name]>> {
+export function next<M, Name extends 'join' | 'leave' | 'update'>(cluster: Cluster<M>, event: Name, name: string): Promise<Parameters<ClusterEvents<M>[Name]>> {
   return new Promise((resolve) => {
     const handler = ((...told: [member: Member<M>]) => {
       if (told[0].name !== name) return

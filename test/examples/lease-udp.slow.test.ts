@@ -32,16 +32,15 @@ it('The owner by lease is one, and another when that one has left', { timeout: 1
   }
   let most = 0
   /** Looks again and again; the test's time limit ends it. */
-  const nextOwner = (): Promise<string> =>
-    new Promise((resolve) => {
-      const timer = every(() => {
-        const owners = made.filter(({ ledger }) => ledger.owns()).map(({ cluster }) => cluster.self.name)
-        most = Math.max(most, owners.length)
-        if (owners.length === 0) return
-        clearInterval(timer)
-        resolve(owners[0])
-      }, 5)
-    })
+  const nextOwner = (): Promise<string> => new Promise((resolve) => {
+    const timer = every(() => {
+      const owners = made.filter(({ ledger }) => ledger.owns()).map(({ cluster }) => cluster.self.name)
+      most = Math.max(most, owners.length)
+      if (owners.length === 0) return
+      clearInterval(timer)
+      resolve(owners[0])
+    }, 5)
+  })
   const first = await nextOwner()
   await made[NAMES.indexOf(first)]?.cluster.leave()
   expect(await nextOwner()).not.toBe(first)

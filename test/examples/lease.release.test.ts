@@ -28,10 +28,7 @@ describe('the owner by list', () => {
       expect((first ??= seed)).toBeLessThanOrEqual(SEARCHED)
       expect(smallest.steps.length).toBeLessThanOrEqual(4)
       expect(smallest.members).toBeLessThanOrEqual(5)
-      expect((await play(smallest, checked(ownershipByList))).outcome).toMatchObject({
-        ok: false,
-        checker: 'one owner',
-      })
+      expect((await play(smallest, checked(ownershipByList))).outcome).toMatchObject({ ok: false, checker: 'one owner' })
       expect((await play(smallest, checked(ownershipByLease))).outcome).toEqual({ ok: true })
       if (smallest.steps.some((step) => step.do === 'partition')) return
     }
@@ -46,8 +43,7 @@ describe('the owner by lease', () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { outcome } = await play(drawScenario(seed, WORLDS), checked(ownershipByLease))
       if (outcome.ok) whole++
-      else if (outcome.checker === 'one owner' || outcome.kind === 'crash')
-        failed.push(`seed ${seed}: ${outcome.message}`)
+      else if (outcome.checker === 'one owner' || outcome.kind === 'crash') failed.push(`seed ${seed}: ${outcome.message}`)
     }
     expect(failed).toEqual([])
     // What the membership itself promises is for the swarm to hold; a world that ends early by it says less of the service.
@@ -61,8 +57,7 @@ describe('the owner by lease', () => {
       options: () => ({ profile: 'local' }),
       service: ({ cluster }) => ownershipByLease(cluster, HOSTS),
     })
-    const owners = (): readonly string[] =>
-      [...sim.services].filter(([, service]) => service.owns()).map(([name]) => name)
+    const owners = (): readonly string[] => [...sim.services].filter(([, service]) => service.owns()).map(([name]) => name)
     await sim.runUntil(() => owners().length === 1, { withinMs: 5_000 })
     const [first] = owners()
     sim.partition([first])

@@ -22,18 +22,12 @@ describe('Alerts', () => {
   it('are about metrics that there are, and about parts of them that there are', () => {
     const named = [...alerts.matchAll(/\b(rollcall_\w+)(?:\{(\w+)=~?"([^"]+)"\})?/g)]
     expect(named.length).toBeGreaterThan(5)
-    const samples = named.flatMap(([, name, label, values]) =>
-      label === undefined
-        ? [`# TYPE ${name} `]
-        : (values ?? '').split('|').map((value) => `${name}{${label}="${value}"}`),
-    )
+    const samples = named.flatMap(([, name, label, values]) => (label === undefined ? [`# TYPE ${name} `] : (values ?? '').split('|').map((value) => `${name}{${label}="${value}"}`)))
     expect(samples.filter((sample) => !metrics.includes(sample))).toEqual([])
   })
 
   it('cover each reason for which a member drops what others of its service send', () => {
     const reasons = /dropped_packets_total\{reason=~"([^"]+)"/.exec(alerts)?.[1]?.split('|')
-    expect(reasons?.sort()).toEqual(
-      DROPPED.filter((reason) => reason === 'address' || (reason !== 'stray' && isForeign(reason))).sort(),
-    )
+    expect(reasons?.sort()).toEqual(DROPPED.filter((reason) => reason === 'address' || (reason !== 'stray' && isForeign(reason))).sort())
   })
 })

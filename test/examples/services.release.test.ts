@@ -4,15 +4,7 @@ import * as ledger from '../../examples/ledger/check.ts'
 import { openFile, openFileAndSyncFolder } from '../../examples/ledger/ledger.ts'
 import * as orders from '../../examples/orders/check.ts'
 import { keepEach, keepOnce } from '../../examples/orders/shop.ts'
-import {
-  type DrawConstraints,
-  drawScenario,
-  failsLike,
-  play,
-  type PlayOptions,
-  type PlayReport,
-  shrink,
-} from '../../sim/index.ts'
+import { type DrawConstraints, drawScenario, failsLike, play, type PlayOptions, type PlayReport, shrink } from '../../sim/index.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 
 answersNode()
@@ -31,27 +23,16 @@ interface Service<S> {
   readonly mended: PlayOptions<S>
 }
 
-describe('A shop that keeps each order', () =>
-  keepsItsPromise({
-    worlds: orders.WORLDS,
-    promise: 'what was confirmed was bought once',
-    within: 200,
-    broken: orders.checked(keepEach),
-    mended: orders.checked(keepOnce),
-  }))
+describe('A shop that keeps each order', () => keepsItsPromise({
+  worlds: orders.WORLDS, promise: 'what was confirmed was bought once', within: 200, broken: orders.checked(keepEach), mended: orders.checked(keepOnce),
+}))
 
-describe('A ledger that does not sync the folder of its log', () =>
-  keepsItsPromise({
-    worlds: ledger.WORLDS,
-    promise: 'what was confirmed is kept',
-    within: 100,
-    broken: ledger.checked(openFile),
-    mended: ledger.checked(openFileAndSyncFolder),
-  }))
+describe('A ledger that does not sync the folder of its log', () => keepsItsPromise({
+  worlds: ledger.WORLDS, promise: 'what was confirmed is kept', within: 100, broken: ledger.checked(openFile), mended: ledger.checked(openFileAndSyncFolder),
+}))
 
 function keepsItsPromise<S>({ worlds, promise, within, broken, mended }: Service<S>): void {
-  const played = (seed: number, options: PlayOptions<S>): Promise<PlayReport> =>
-    play(drawScenario(seed, worlds), options)
+  const played = (seed: number, options: PlayOptions<S>): Promise<PlayReport> => play(drawScenario(seed, worlds), options)
 
   it(`breaks its promise in one of the first ${within} worlds, which shrinks to a few steps`, LIMIT, async () => {
     for (let seed = 1; seed <= within; seed++) {
@@ -77,7 +58,6 @@ function keepsItsPromise<S>({ worlds, promise, within, broken, mended }: Service
   })
 
   it('is the same run each time, in 10 worlds', LIMIT, async () => {
-    for (let seed = 1; seed <= 10; seed++)
-      expect((await played(seed, broken)).traceHash).toBe((await played(seed, broken)).traceHash)
+    for (let seed = 1; seed <= 10; seed++) expect((await played(seed, broken)).traceHash).toBe((await played(seed, broken)).traceHash)
   })
 }

@@ -82,35 +82,8 @@ export class Heard {
 
 /** What a field holds. */
 type Part =
-  | 'name'
-  | 'cursor'
-  | 'instance'
-  | 'incarnation'
-  | 'sequence'
-  | 'nonce'
-  | 'cookie'
-  | 'sum'
-  | 'count'
-  | 'quiet'
-  | 'host'
-  | 'port'
-  | 'small'
-  | 'flag'
-  | 'padding'
-  | 'life'
-  | 'wanted'
-  | 'given'
-  | 'said'
-  | 'broadcasts'
-  | 'ranges'
-  | 'segment'
-  | 'stream-ack'
-  | 'chunk'
-  | 'bitmap'
-  | 'pull'
-  | 'instances'
-  | 'repair'
-  | 'author'
+  | 'name' | 'cursor' | 'instance' | 'incarnation' | 'sequence' | 'nonce' | 'cookie' | 'sum' | 'count' | 'quiet' | 'host' | 'port' | 'small' | 'flag' | 'padding'
+  | 'life' | 'wanted' | 'given' | 'said' | 'broadcasts' | 'ranges' | 'segment' | 'stream-ack' | 'chunk' | 'bitmap' | 'pull' | 'instances' | 'repair' | 'author'
 
 /** Behind the sender's name. The last two of each are left out now and then: many kinds end with an address that may be missing. */
 const BODIES: Readonly<Record<MessageKind, readonly Part[]>> = {
@@ -137,55 +110,17 @@ const BODIES: Readonly<Record<MessageKind, readonly Part[]>> = {
 }
 
 const EDGES = [
-  0,
-  1,
-  0x7f,
-  0x80,
-  0xff,
-  0x100,
-  0xffff,
-  0x1_0000,
-  0x7fff_ffff,
-  0xffff_ffff,
-  2 ** 32,
-  2 ** 48 - 1,
-  2 ** 48,
-  2 ** 53 - 1,
-  2 ** 53,
-  -1,
-  -33,
-  0.5,
-  -0,
-  Number.NaN,
-  Infinity,
+  0, 1, 0x7f, 0x80, 0xff, 0x100, 0xffff, 0x1_0000, 0x7fff_ffff, 0xffff_ffff, 2 ** 32, 2 ** 48 - 1, 2 ** 48, 2 ** 53 - 1, 2 ** 53,
+  -1, -33, 0.5, -0, Number.NaN, Infinity,
 ]
 const TEXTS = [
-  '',
-  ' ',
-  'a',
-  'm0',
-  '__proto__',
-  'constructor',
-  'a\0',
-  '\u001b[2J',
-  'e\u0301',
-  '\u202e',
-  '\ufeffa',
-  '🙂',
-  'n'.repeat(96),
-  'n'.repeat(97),
-  '10.0.0.1',
-  '::1',
-  '::ffff:10.0.0.1',
-  'ff02::1',
-  '0.0.0.0',
-  '255.255.255.255',
+  '', ' ', 'a', 'm0', '__proto__', 'constructor', 'a\0', '\u001b[2J', 'e\u0301', '\u202e', '\ufeffa', '🙂', 'n'.repeat(96), 'n'.repeat(97),
+  '10.0.0.1', '::1', '::ffff:10.0.0.1', 'ff02::1', '0.0.0.0', '255.255.255.255',
 ]
 const HOSTS = ['10.0.0.1', '10.0.0.2', '127.0.0.1', '192.0.2.7', '2001:db8::1', '::1', '224.0.0.1', '1.1.1.1']
 /** Lead bytes of msgpack: containers that promise much, extensions, the one that is never used. */
 const LEADS = [
-  0x80, 0x8f, 0x90, 0x9f, 0xa1, 0xbf, 0xc0, 0xc1, 0xc2, 0xc4, 0xc5, 0xc6, 0xc7, 0xca, 0xcb, 0xcf, 0xd3, 0xd4, 0xd6,
-  0xd9, 0xda, 0xdb, 0xdc, 0xdd, 0xde, 0xdf, 0xff,
+  0x80, 0x8f, 0x90, 0x9f, 0xa1, 0xbf, 0xc0, 0xc1, 0xc2, 0xc4, 0xc5, 0xc6, 0xc7, 0xca, 0xcb, 0xcf, 0xd3, 0xd4, 0xd6, 0xd9, 0xda, 0xdb, 0xdc, 0xdd, 0xde, 0xdf, 0xff,
 ]
 
 export class Datagrams {
@@ -228,9 +163,7 @@ export class Datagrams {
   #damaged(good: Uint8Array): Uint8Array {
     const dice = this.#dice
     let bytes = good
-    if (dice.once(5))
-      for (let changes = dice.below(4); changes >= 0; changes--)
-        bytes[dice.below(bytes.length)] = dice.once(2) ? dice.of(LEADS) : dice.below(256)
+    if (dice.once(5)) for (let changes = dice.below(4); changes >= 0; changes--) bytes[dice.below(bytes.length)] = dice.once(2) ? dice.of(LEADS) : dice.below(256)
     if (dice.once(20)) bytes = bytes.slice(0, dice.below(bytes.length))
     if (bytes.length >= HEADER_BYTES && !dice.once(100)) {
       bytes.fill(0, HEADER_BYTES - 4, HEADER_BYTES)
@@ -278,7 +211,7 @@ export class Datagrams {
     } else if (dice.once(8)) for (let each = dice.below(90); each > 0; each--) this.#byte(dice.below(256))
     const tail = this.#at - start - 4 - known
     if (this.#at > this.#bytes.length) return
-    putUint16(this.#bytes, start, (known + (this.#isWrong() ? dice.below(40) - 20 : 0)) & 0xffff)
+    putUint16(this.#bytes, start, known + (this.#isWrong() ? dice.below(40) - 20 : 0) & 0xffff)
     putUint16(this.#bytes, start + 2, this.#isWrong() ? dice.below(0x1_0000) : tail)
   }
 
@@ -421,8 +354,7 @@ export class Datagrams {
   #lists(part: 'wanted' | 'given'): void {
     const dice = this.#dice
     const [what, bits] = [dice.below(3), dice.below(17)]
-    const numbers = (width: number): void =>
-      this.#binary(Uint8Array.from({ length: width * dice.of([0, 1, 2, 30, 100]) }, () => dice.below(256)))
+    const numbers = (width: number): void => this.#binary(Uint8Array.from({ length: width * dice.of([0, 1, 2, 30, 100]) }, () => dice.below(256)))
     this.#byte(0x94)
     this.#number(what)
     if (what === 2) {

@@ -30,9 +30,7 @@ describe('A failure', () => {
       return finding === undefined ? '' : findingText(finding)
     }
     const text = await failed()
-    expect(text).toMatch(
-      /^datagram 300 of seed 7: 1000000000 bytes are still held when all is over\n(?:[\da-f]{2})+\n.*npm run fuzz -- --seed 7 --inputs 300$/,
-    )
+    expect(text).toMatch(/^datagram 300 of seed 7: 1000000000 bytes are still held when all is over\n(?:[\da-f]{2})+\n.*npm run fuzz -- --seed 7 --inputs 300$/)
     expect(await failed()).toBe(text)
   })
 

@@ -119,10 +119,7 @@ class Round {
     this.#datagrams = new Datagrams(this.#dice, this.#heard, clusterTag('test'))
     this.#streams = new ForgedStreams(this.#dice)
     // In every fourth round the attacker has the members' key.
-    const newRing = () =>
-      seed % 4 === 3
-        ? new KeyRing({ cluster: 'test', keys: [new RingKey(KEY)], sealing: 'require', random: seeded(seed) })
-        : undefined
+    const newRing = () => seed % 4 === 3 ? new KeyRing({ cluster: 'test', keys: [new RingKey(KEY)], sealing: 'require', random: seeded(seed) }) : undefined
     this.#ring = newRing()
     this.#wiretap = new WireCodec({ kinds: KINDS, cluster: 'test', ring: newRing() })
     this.#codec = new WireCodec({ kinds: KINDS, cluster: 'test', ring: this.#ring })
@@ -144,8 +141,7 @@ class Round {
     if (this.input % 500 === 0) this.#exchangeMessages()
     if (this.#segments.length === 0 && dice.once(20)) this.#forgeStream()
     const segment = this.#segments.shift()
-    this.bytes =
-      segment?.bytes ?? (dice.once(20) ? dice.of(this.#recorded.values) : this.#sealed(this.#datagrams.next()))
+    this.bytes = segment?.bytes ?? (dice.once(20) ? dice.of(this.#recorded.values) : this.#sealed(this.#datagrams.next()))
     this.#tally.inputs++
     this.#read(this.bytes)
     this.#to = segment?.to ?? dice.of(MEMBERS)
@@ -196,15 +192,8 @@ class Round {
       if (cluster.state !== 'running' || name === OBSERVER) continue
       cluster.send(this.#dice.of(MEMBERS.filter((other) => other !== cluster.self.name)), data)
       void cluster.ask(this.#dice.of(MEMBERS), data).catch(() => {})
-      for (const method of ['echo', 'hang', 'missing'])
-        void cluster
-          .method(method)
-          .call(this.#dice.of(MEMBERS), data, { timeoutMs: 50 })
-          .catch(() => {})
-      void cluster
-        .topic('fuzz')
-        .publish({ ...data, date: new Date(0) })
-        .catch(() => {})
+      for (const method of ['echo', 'hang', 'missing']) void cluster.method(method).call(this.#dice.of(MEMBERS), data, { timeoutMs: 50 }).catch(() => {})
+      void cluster.topic('fuzz').publish({ ...data, date: new Date(0) }).catch(() => {})
       cluster.topic('brief').subscribe(() => {})()
     }
   }
@@ -214,12 +203,7 @@ class Round {
     if (cluster.peers().length === 0) return
     const { name, instance, incarnation, host, port } = this.#dice.of(cluster.peers())
     for (const segment of this.#streams.next()) {
-      const message: Message = {
-        kind: 'stream',
-        targetInstance: cluster.self.instance as Instance,
-        segment,
-        ack: undefined,
-      }
+      const message: Message = { kind: 'stream', targetInstance: cluster.self.instance as Instance, segment, ack: undefined }
       const bytes = this.#codec.encode({ sender: { name, instance, incarnation } as Life, message, updates: [] })
       this.#segments.push({ to, from: { host, port }, bytes })
     }
@@ -228,12 +212,9 @@ class Round {
   async #start(name: string): Promise<void> {
     const seeds = MEMBERS.filter((other) => other !== name)
     const cluster = this.#arena.make(name, {
-      seeds,
-      metadata: { of: name },
-      observe: name === OBSERVER,
+      seeds, metadata: { of: name }, observe: name === OBSERVER,
       // What members say to each other takes most of the time, and all of it can be said in fewer packets.
-      gossipPerSecond: 5,
-      gossipBurst: 5,
+      gossipPerSecond: 5, gossipBurst: 5,
       ...(this.#ring === undefined ? {} : { keys: [KEY] }),
       readMetadata: (raw) => JSON.parse(JSON.stringify(raw)) as unknown,
     })
@@ -249,16 +230,13 @@ class Round {
     })
     if (name !== OBSERVER) cluster.topic('fuzz').subscribe(() => void (this.#isForging && this.#tally.topicMessages++))
     // Named after a member, so that forged names hit it.
-    if (name !== OBSERVER)
-      cluster.lease(MEMBERS[0] as string, { voters: MEMBERS.filter((voter) => voter !== OBSERVER) })
+    if (name !== OBSERVER) cluster.lease(MEMBERS[0] as string, { voters: MEMBERS.filter((voter) => voter !== OBSERVER) })
     cluster.on('warning', ({ message }) => void message.length)
     await this.#arena.settled(cluster.start({ joinTimeoutMs: 500 }).catch(() => {}))
   }
 
   #sealed(plain: Uint8Array): Uint8Array {
-    return this.#ring !== undefined && plain.length >= HEADER_BYTES && !this.#dice.once(50)
-      ? this.#ring.seal(plain)
-      : plain
+    return this.#ring !== undefined && plain.length >= HEADER_BYTES && !this.#dice.once(50) ? this.#ring.seal(plain) : plain
   }
 
   #deliver(to: string, from: Address, bytes: Uint8Array): void {
@@ -280,21 +258,14 @@ class Round {
     const decoded = this.#wiretap.decode(bytes)
     // A relay sends the very bytes that the wiretap may have read already.
     if (!decoded.ok && decoded.reason === 'replayed' && /^(?:stream|lease-)/.test(packetKind(bytes) ?? '')) return
-    if (!decoded.ok)
-      throw new Error(
-        `${host} sent what nobody reads, for its ${decoded.reason}: ${Buffer.from(bytes).toString('hex')}`,
-      )
+    if (!decoded.ok) throw new Error(`${host} sent what nobody reads, for its ${decoded.reason}: ${Buffer.from(bytes).toString('hex')}`)
     const { packet } = decoded
     this.#heard.packet(packet)
     this.#recorded.add(new Uint8Array(bytes))
     const { message } = packet
     if (message.kind === 'stream' && message.segment !== undefined) this.#streams.learn(message.segment)
     if (message.kind !== 'ping' || MEMBERS.includes(message.target)) return
-    const life: Life = {
-      name: message.target,
-      instance: message.targetInstance,
-      incarnation: packet.sender.incarnation,
-    }
+    const life: Life = { name: message.target, instance: message.targetInstance, incarnation: packet.sender.incarnation }
     const ack: Message = { kind: 'ack', sequence: message.sequence, relayed: undefined, digest: message.digest }
     this.#answers.push({ to: host, from: to, bytes: this.#codec.encode({ sender: life, message: ack, updates: [] }) })
   }
@@ -377,12 +348,7 @@ export interface FuzzOptions {
 }
 
 /** Stops at the first datagram that does harm. */
-export async function fuzz({
-  inputs,
-  seed,
-  meter,
-  tell,
-}: FuzzOptions): Promise<{ readonly tally: Tally; readonly finding: Finding | undefined }> {
+export async function fuzz({ inputs, seed, meter, tell }: FuzzOptions): Promise<{ readonly tally: Tally; readonly finding: Finding | undefined }> {
   const tally: Tally = { inputs: 0, accepted: 0, joins: 0, messages: 0, topicMessages: 0 }
   for (let round = 0; round * ROUND < inputs; round++) {
     const finding = await fuzzRound(seed + round, Math.min(ROUND, inputs - round * ROUND), tally, meter)

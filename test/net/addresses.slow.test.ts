@@ -66,12 +66,7 @@ describe('Clusters over UDP', () => {
       return socket.address().port
     }
     const [port, seedPort] = [await forwarding(), await forwarding()]
-    const b = await started({
-      name: 'b',
-      host: '127.0.0.1',
-      advertise: { host: 'localhost', port },
-      seeds: [`127.0.0.1:${seedPort}`],
-    })
+    const b = await started({ name: 'b', host: '127.0.0.1', advertise: { host: 'localhost', port }, seeds: [`127.0.0.1:${seedPort}`] })
     expect(b.self).toMatchObject({ port, host: '127.0.0.1' })
     await a.waitFor('b')
     expect(a.member('b')?.address).toBe(b.self.address)

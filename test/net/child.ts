@@ -47,10 +47,7 @@ const scenarios: Record<string, () => Promise<void>> = {
   async exclusive() {
     if (cluster.isWorker) {
       const wanted = { ...anywhere, port: Number(process.env['WANTED_PORT']), unref: true }
-      const outcome = await surroundings.bind(wanted, deaf).then(
-        () => 'bound',
-        (error: NodeJS.ErrnoException) => error.code,
-      )
+      const outcome = await surroundings.bind(wanted, deaf).then(() => 'bound', (error: NodeJS.ErrnoException) => error.code)
       process.send?.(outcome)
       return
     }

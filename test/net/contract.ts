@@ -30,10 +30,7 @@ class UdpContractWorld implements ContractWorld {
 
   make<M>(options: Partial<ClusterOptions<M>> = {}): Cluster<M> {
     const surroundings: Surroundings = { ...builtSurroundings(), uncaught: (error) => void this.uncaught.push(error) }
-    const cluster = new Cluster<M>(
-      { host: '127.0.0.1', port: 0, thread: this.#thread, ...QUICK, ...options },
-      surroundings,
-    )
+    const cluster = new Cluster<M>({ host: '127.0.0.1', port: 0, thread: this.#thread, ...QUICK, ...options }, surroundings)
     this.#clusters.push(cluster as Cluster)
     return cluster
   }
@@ -76,11 +73,7 @@ class UdpContractWorld implements ContractWorld {
 
 export function udpContract({ thread }: { readonly thread: boolean }): void {
   vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 })
-  const driver: ContractDriver = {
-    title: thread ? 'UDP with the thread' : 'UDP',
-    thread,
-    open: () => new UdpContractWorld(thread),
-  }
+  const driver: ContractDriver = { title: thread ? 'UDP with the thread' : 'UDP', thread, open: () => new UdpContractWorld(thread) }
   contract(driver)
   furtherContract(driver)
   messagesContract(driver)

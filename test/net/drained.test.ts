@@ -20,8 +20,7 @@ describe('a socket after a stall', () => {
       readByTurn.push(inbox.datagrams.length - before)
     }
     // Windows goes back to the socket several times in a turn.
-    if (process.platform === 'win32')
-      expect(Math.min(...readByTurn.slice(0, -1))).toBeGreaterThanOrEqual(READS_PER_TURN)
+    if (process.platform === 'win32') expect(Math.min(...readByTurn.slice(0, -1))).toBeGreaterThanOrEqual(READS_PER_TURN)
     else expect(readByTurn).toEqual([...Array.from({ length: 6 }, () => READS_PER_TURN), 4])
   })
 

@@ -128,13 +128,7 @@ const WAYS: Readonly<Record<string, () => Promise<void>>> = {
     const silent = createSocket('udp4').bind(0, '127.0.0.1')
     await once(silent, 'listening')
     setTimeout(() => process.kill(process.pid, 'SIGTERM'), 200)
-    await new Cluster({
-      name: way,
-      host: '127.0.0.1',
-      port: 0,
-      seeds: [`127.0.0.1:${silent.address().port}`],
-      leaveOn: ['SIGTERM'],
-    }).start()
+    await new Cluster({ name: way, host: '127.0.0.1', port: 0, seeds: [`127.0.0.1:${silent.address().port}`], leaveOn: ['SIGTERM'] }).start()
   },
 
   /** The service has a listener of its own, and ends when it likes. */

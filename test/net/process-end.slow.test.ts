@@ -17,10 +17,7 @@ describe('D4 A process', () => {
   /** Key: name. */
   const stories = new Map<string, string[]>()
   const note = (name: string, what: string): void => void stories.set(name, [...(stories.get(name) ?? []), what])
-  watcher
-    .on('join', ({ name }) => note(name, 'join'))
-    .on('suspect', ({ name }) => note(name, 'suspect'))
-    .on('leave', ({ name }, reason) => note(name, reason))
+  watcher.on('join', ({ name }) => note(name, 'join')).on('suspect', ({ name }) => note(name, 'suspect')).on('leave', ({ name }, reason) => note(name, reason))
 
   /** Its member and any others of that process have joined. */
   async function started(way: string, ...others: readonly string[]): Promise<ChildProcess> {
@@ -30,8 +27,7 @@ describe('D4 A process', () => {
     return child
   }
 
-  const gone = (name: string): Promise<unknown> =>
-    watcher.waitFor((members) => members.every((member) => member.name !== name))
+  const gone = (name: string): Promise<unknown> => watcher.waitFor((members) => members.every((member) => member.name !== name))
 
   beforeAll(() => watcher.start())
 
@@ -78,30 +74,24 @@ describe('D4 A process', () => {
     expect(stories.get('false-alarm')).toEqual(['join', 'failed', 'join'])
   })
 
-  it.runIf(HAS_SIGNALS).each(['SIGTERM', 'SIGINT'] as const)(
-    'that is to leave on %s does so, all its members, and then ends by that signal',
-    async (signal) => {
-      const child = await started(signal, ...(signal === 'SIGTERM' ? ['second'] : []))
-      const ended = once(child, 'exit')
-      child.kill(signal)
-      child.kill(signal)
-      await gone(signal)
-      expect(await ended).toEqual([null, signal])
-      expect(stories.get(signal)).toEqual(['join', 'left'])
-      if (signal === 'SIGTERM') expect(stories.get('second')).toEqual(['join', 'left'])
-    },
-  )
+  it.runIf(HAS_SIGNALS).each(['SIGTERM', 'SIGINT'] as const)('that is to leave on %s does so, all its members, and then ends by that signal', async (signal) => {
+    const child = await started(signal, ...(signal === 'SIGTERM' ? ['second'] : []))
+    const ended = once(child, 'exit')
+    child.kill(signal)
+    child.kill(signal)
+    await gone(signal)
+    expect(await ended).toEqual([null, signal])
+    expect(stories.get(signal)).toEqual(['join', 'left'])
+    if (signal === 'SIGTERM') expect(stories.get('second')).toEqual(['join', 'left'])
+  })
 
-  it.runIf(HAS_SIGNALS)(
-    'that is to leave on a signal and still waits for its seeds ends by that signal, without an error',
-    async () => {
-      const child = fork(ENDING, ['early', watcher.self.address], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] })
-      children.push(child)
-      let errors = ''
-      child.stderr?.on('data', (part: Buffer) => (errors += part.toString()))
-      expect([await once(child, 'exit'), errors]).toEqual([[null, 'SIGTERM'], ''])
-    },
-  )
+  it.runIf(HAS_SIGNALS)('that is to leave on a signal and still waits for its seeds ends by that signal, without an error', async () => {
+    const child = fork(ENDING, ['early', watcher.self.address], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] })
+    children.push(child)
+    let errors = ''
+    child.stderr?.on('data', (part: Buffer) => (errors += part.toString()))
+    expect([await once(child, 'exit'), errors]).toEqual([[null, 'SIGTERM'], ''])
+  })
 
   it.runIf(HAS_SIGNALS)('that listens to the signal itself leaves too, and ends when it likes', async () => {
     const child = await started('own-listener')

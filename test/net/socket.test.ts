@@ -5,17 +5,7 @@ import { bindSocket, ConnectedSend } from '../../src/net/socket.ts'
 import type { Address } from '../../src/protocol/types.ts'
 import { CONNECTED_SENDS_LIMIT, type Transport } from '../../src/surroundings.ts'
 import { HAS_IPV6, REPORTS_CLOSED_PORTS } from '../platform.ts'
-import {
-  block,
-  bound,
-  bytesOf,
-  countingSockets,
-  deaf,
-  Inbox,
-  socketsBoundFromNowOn,
-  stallUntilArrived,
-  textOf,
-} from './sockets.ts'
+import { block, bound, bytesOf, countingSockets, deaf, Inbox, socketsBoundFromNowOn, stallUntilArrived, textOf } from './sockets.ts'
 
 describe('binding', () => {
   it('tells the real port where any free one was asked for', async () => {
@@ -32,15 +22,10 @@ describe('binding', () => {
     const openSockets = countingSockets()
     const holder = await bound(deaf)
     const { port } = holder.bound
-    await expect(bindSocket({ host: '127.0.0.1', port, unref: false }, deaf)).rejects.toMatchObject({
-      code: 'EADDRINUSE',
-      port,
-    })
+    await expect(bindSocket({ host: '127.0.0.1', port, unref: false }, deaf)).rejects.toMatchObject({ code: 'EADDRINUSE', port })
     // Windows lets a wildcard address share its port with a specific one.
     if (process.platform !== 'win32') {
-      await expect(bindSocket({ host: '0.0.0.0', port, unref: false }, deaf)).rejects.toMatchObject({
-        code: 'EADDRINUSE',
-      })
+      await expect(bindSocket({ host: '0.0.0.0', port, unref: false }, deaf)).rejects.toMatchObject({ code: 'EADDRINUSE' })
     }
     expect(await openSockets()).toBe(1)
     await holder.close()
@@ -48,15 +33,11 @@ describe('binding', () => {
   })
 
   it("rejects an address that is not this machine's", async () => {
-    await expect(bindSocket({ host: '192.0.2.1', port: 0, unref: false }, deaf)).rejects.toMatchObject({
-      code: 'EADDRNOTAVAIL',
-    })
+    await expect(bindSocket({ host: '192.0.2.1', port: 0, unref: false }, deaf)).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' })
   })
 
   it('rejects what is no address, and looks nothing up', async () => {
-    await expect(bindSocket({ host: 'localhost', port: 0, unref: false }, deaf)).rejects.toMatchObject({
-      code: 'EINVAL',
-    })
+    await expect(bindSocket({ host: 'localhost', port: 0, unref: false }, deaf)).rejects.toMatchObject({ code: 'EINVAL' })
   })
 
   it('asks for room for a thousand datagrams, and does without where the system refuses', async () => {
@@ -113,9 +94,7 @@ describe('a datagram', () => {
     for (let number = 0; number < 20; number++) sender.send(receiver.bound, bytesOf(`${number}`))
     await sender.close()
     await inbox.until(() => inbox.datagrams.length === 20)
-    expect(inbox.datagrams.map(({ bytes }) => textOf(bytes))).toEqual(
-      Array.from({ length: 20 }, (_, number) => `${number}`),
-    )
+    expect(inbox.datagrams.map(({ bytes }) => textOf(bytes))).toEqual(Array.from({ length: 20 }, (_, number) => `${number}`))
   })
 
   it.runIf(HAS_IPV6)('travels over IPv6', async () => {
@@ -127,25 +106,22 @@ describe('a datagram', () => {
     expect(inbox.datagrams[0]?.from).toEqual(transport.bound)
   })
 
-  it.runIf(HAS_IPV6)(
-    'reaches a socket bound to :: over both families, and each source has its usual name',
-    async () => {
-      const [inbox, four, six] = [new Inbox(), new Inbox(), new Inbox()]
-      const dual = await bound(inbox, '::')
-      const overIpv4 = await bound(four, '127.0.0.1')
-      const overIpv6 = await bound(six, '::1')
-      overIpv4.send({ host: '127.0.0.1', port: dual.bound.port }, bytesOf('four'))
-      await inbox.until(() => inbox.datagrams.length === 1)
-      overIpv6.send({ host: '::1', port: dual.bound.port }, bytesOf('six'))
-      await inbox.until(() => inbox.datagrams.length === 2)
-      expect(inbox.datagrams.map(({ from }) => from)).toEqual([overIpv4.bound, overIpv6.bound])
-      for (const { from } of inbox.datagrams) dual.send(from, bytesOf('back'))
-      await four.until(() => four.datagrams.length === 1)
-      await six.until(() => six.datagrams.length === 1)
-      expect(four.datagrams[0]?.from).toEqual({ host: '127.0.0.1', port: dual.bound.port })
-      expect(six.datagrams[0]?.from).toEqual({ host: '::1', port: dual.bound.port })
-    },
-  )
+  it.runIf(HAS_IPV6)('reaches a socket bound to :: over both families, and each source has its usual name', async () => {
+    const [inbox, four, six] = [new Inbox(), new Inbox(), new Inbox()]
+    const dual = await bound(inbox, '::')
+    const overIpv4 = await bound(four, '127.0.0.1')
+    const overIpv6 = await bound(six, '::1')
+    overIpv4.send({ host: '127.0.0.1', port: dual.bound.port }, bytesOf('four'))
+    await inbox.until(() => inbox.datagrams.length === 1)
+    overIpv6.send({ host: '::1', port: dual.bound.port }, bytesOf('six'))
+    await inbox.until(() => inbox.datagrams.length === 2)
+    expect(inbox.datagrams.map(({ from }) => from)).toEqual([overIpv4.bound, overIpv6.bound])
+    for (const { from } of inbox.datagrams) dual.send(from, bytesOf('back'))
+    await four.until(() => four.datagrams.length === 1)
+    await six.until(() => six.datagrams.length === 1)
+    expect(four.datagrams[0]?.from).toEqual({ host: '127.0.0.1', port: dual.bound.port })
+    expect(six.datagrams[0]?.from).toEqual({ host: '::1', port: dual.bound.port })
+  })
 
   it('from port 0 is dropped, for it could only be forged and not be answered', async () => {
     const sockets = socketsBoundFromNowOn()
@@ -166,20 +142,17 @@ describe('trouble', () => {
     ['a port that is none', { host: '127.0.0.1', port: 0 }, bytesOf('x'), 'ERR_SOCKET_BAD_PORT'],
   ]
 
-  it.each(unsendable)(
-    'is what comes of %s: told later, not thrown, and the next send works',
-    async (_, to, bytes, code) => {
-      const inbox = new Inbox()
-      const transport = await bound(inbox)
-      transport.send(to, bytes)
-      expect(inbox.troubles).toEqual([])
-      await inbox.until(() => inbox.troubles.length === 1)
-      expect(inbox.troubles).toMatchObject([{ type: 'send-failed', to, cause: { code } }])
-      transport.send(transport.bound, bytesOf('next'))
-      await inbox.until(() => inbox.datagrams.length === 1)
-      expect(inbox.troubles).toHaveLength(1)
-    },
-  )
+  it.each(unsendable)('is what comes of %s: told later, not thrown, and the next send works', async (_, to, bytes, code) => {
+    const inbox = new Inbox()
+    const transport = await bound(inbox)
+    transport.send(to, bytes)
+    expect(inbox.troubles).toEqual([])
+    await inbox.until(() => inbox.troubles.length === 1)
+    expect(inbox.troubles).toMatchObject([{ type: 'send-failed', to, cause: { code } }])
+    transport.send(transport.bound, bytesOf('next'))
+    await inbox.until(() => inbox.datagrams.length === 1)
+    expect(inbox.troubles).toHaveLength(1)
+  })
 
   it('is not what comes of a system that does not tell how much waits to be sent, such as Deno', async () => {
     const prototype = Socket.prototype as { getSendQueueSize?: () => number }
@@ -196,13 +169,11 @@ describe('trouble', () => {
   it('is not what comes of a refusal of an earlier datagram, which Bun tells the next one: that is sent again', async () => {
     const { send } = Socket.prototype as unknown as { send(...words: unknown[]): void }
     let refusals = 2
-    const refusing = vi
-      .spyOn(Socket.prototype as unknown as { send(...words: unknown[]): void }, 'send')
-      .mockImplementation(function (this: Socket, ...words) {
-        if (refusals-- <= 0) return send.apply(this, words)
-        const told = words.at(-1) as (cause: Error) => void
-        queueMicrotask(() => told(Object.assign(new Error('send ECONNREFUSED'), { code: 'ECONNREFUSED' })))
-      })
+    const refusing = vi.spyOn(Socket.prototype as unknown as { send(...words: unknown[]): void }, 'send').mockImplementation(function (this: Socket, ...words) {
+      if (refusals-- <= 0) return send.apply(this, words)
+      const told = words.at(-1) as (cause: Error) => void
+      queueMicrotask(() => told(Object.assign(new Error('send ECONNREFUSED'), { code: 'ECONNREFUSED' })))
+    })
     onTestFinished(() => refusing.mockRestore())
     const inbox = new Inbox()
     const transport = await bound(inbox)
@@ -232,10 +203,7 @@ describe('trouble', () => {
     const cause = Object.assign(new Error('recvmsg ECONNREFUSED'), { code: 'ECONNREFUSED' })
     sockets[0]?.emit('error', cause)
     sockets[0]?.emit('error', cause)
-    expect(inbox.troubles).toEqual([
-      { type: 'receive-failed', cause },
-      { type: 'receive-failed', cause },
-    ])
+    expect(inbox.troubles).toEqual([{ type: 'receive-failed', cause }, { type: 'receive-failed', cause }])
     transport.send(transport.bound, bytesOf('still there'))
     await inbox.until(() => inbox.datagrams.length === 1)
   })
@@ -337,18 +305,15 @@ describe('sending from a connected socket', () => {
     await new Promise<void>((refused) => transport.sendConnected(to, Uint8Array.of(1), refused))
   })
 
-  it.runIf(REPORTS_CLOSED_PORTS)(
-    'is told although the process stood still until its time was over: the socket is read once more',
-    async () => {
-      const transport = await bound(deaf)
-      const to = await closedPort()
-      await new Promise<void>((refused) => {
-        transport.sendConnected(to, Uint8Array.of(1), refused)
-        // The datagram leaves a tick later.
-        setImmediate(() => block(300))
-      })
-    },
-  )
+  it.runIf(REPORTS_CLOSED_PORTS)('is told although the process stood still until its time was over: the socket is read once more', async () => {
+    const transport = await bound(deaf)
+    const to = await closedPort()
+    await new Promise<void>((refused) => {
+      transport.sendConnected(to, Uint8Array.of(1), refused)
+      // The datagram leaves a tick later.
+      setImmediate(() => block(300))
+    })
+  })
 
   it('hears what is answered as if it had come to the transport, from where the datagram went', async () => {
     const listener = createSocket('udp4')
@@ -369,8 +334,7 @@ describe('sending from a connected socket', () => {
     const transport = await bindSocket({ host: '127.0.0.1', port: 0, unref: false }, deaf)
     const to = await closedPort()
     let refusals = 0
-    for (let count = 0; count < 2 * CONNECTED_SENDS_LIMIT; count++)
-      transport.sendConnected(to, Uint8Array.of(1), () => void refusals++)
+    for (let count = 0; count < 2 * CONNECTED_SENDS_LIMIT; count++) transport.sendConnected(to, Uint8Array.of(1), () => void refusals++)
     await transport.close()
     expect([await openSockets(), refusals]).toEqual([0, 0])
   })
@@ -381,8 +345,7 @@ describe('sending from a connected socket', () => {
     let refusals = 0
     await new Promise<void>((done) => {
       const refused = (): void => void (++refusals === CONNECTED_SENDS_LIMIT && done())
-      for (let count = 0; count < 2 * CONNECTED_SENDS_LIMIT; count++)
-        transport.sendConnected(to, Uint8Array.of(1), refused)
+      for (let count = 0; count < 2 * CONNECTED_SENDS_LIMIT; count++) transport.sendConnected(to, Uint8Array.of(1), refused)
     })
     await new Promise<void>((again) => transport.sendConnected(to, Uint8Array.of(1), again))
     expect(refusals).toBe(CONNECTED_SENDS_LIMIT)
@@ -390,11 +353,7 @@ describe('sending from a connected socket', () => {
 
   it('that cannot be bound ends at once, and is told once that it has ended', () => {
     const told: string[] = []
-    const handlers = {
-      answered: () => told.push('answered'),
-      refused: () => told.push('refused'),
-      ended: () => told.push('ended'),
-    }
+    const handlers = { answered: () => told.push('answered'), refused: () => told.push('refused'), ended: () => told.push('ended') }
     const sending = new ConnectedSend('192.0.2.1', { host: '127.0.0.1', port: 1 }, Uint8Array.of(1), true, handlers)
     expect(told).toEqual([])
     sending.begin()

@@ -8,11 +8,7 @@ import type { Address } from '../../src/protocol/types.ts'
 import type { Transport, TransportHandlers, TransportTrouble } from '../../src/surroundings.ts'
 
 /** A socket that is closed at the end of the test. */
-export async function bound(
-  handlers: TransportHandlers,
-  host: string = '127.0.0.1',
-  port: number = 0,
-): Promise<Transport> {
+export async function bound(handlers: TransportHandlers, host: string = '127.0.0.1', port: number = 0): Promise<Transport> {
   const transport = await bindSocket({ host, port, unref: false }, handlers)
   onTestFinished(() => transport.close())
   return transport
@@ -101,10 +97,7 @@ const SENDER = `
  * delivers over loopback some time after the call has returned.
  */
 export function stallUntilArrived(receiver: Transport, count: number): void {
-  execFileSync(process.execPath, ['--eval', SENDER, `${receiver.bound.port}`, `${count}`], {
-    stdio: 'ignore',
-    timeout: 30_000,
-  })
+  execFileSync(process.execPath, ['--eval', SENDER, `${receiver.bound.port}`, `${count}`], { stdio: 'ignore', timeout: 30_000 })
 }
 
 /** Keeps the process from everything else for so long. */

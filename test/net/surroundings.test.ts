@@ -2,13 +2,7 @@ import { isIPv4 } from 'node:net'
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import {
-  advertisableAddresses,
-  cryptoRandom,
-  type Interfaces,
-  type Lookup,
-  realSurroundings,
-  resolveHost,
-  startTimer,
+  advertisableAddresses, cryptoRandom, type Interfaces, type Lookup, realSurroundings, resolveHost, startTimer,
 } from '../../src/net/surroundings.ts'
 import { bytesOf, Inbox } from './sockets.ts'
 
@@ -73,7 +67,7 @@ describe('a timer', () => {
   })
 
   it('fires no more than a millisecond early, fractions of a millisecond included', async () => {
-    const delays = Array.from({ length: 200 }, (_, index) => 1 + ((index * 7.37) % 20))
+    const delays = Array.from({ length: 200 }, (_, index) => 1 + (index * 7.37) % 20)
     const early = await Promise.all(delays.map(async (ms) => ms - (await firesAfter(ms))))
     expect(Math.max(...early)).toBeLessThanOrEqual(1)
   })
@@ -207,19 +201,15 @@ function ipv6(address: string, internal: boolean = false): NetworkInterfaceInfo 
 }
 
 const loopback = [ipv4('127.0.0.1', true), ipv6('::1', true)]
-const told = (host: string, interfaces: Interfaces): string | undefined =>
-  advertisableAddresses(host, () => interfaces)[0]
+const told = (host: string, interfaces: Interfaces): string | undefined => advertisableAddresses(host, () => interfaces)[0]
 
 describe('the address that others are told', () => {
-  it.each(['10.0.3.7', '127.0.0.1', '::1', '2001:db8::1'])(
-    'is %s itself, and the machine is not asked for others',
-    (host) => {
-      const asked = (): Interfaces => {
-        throw new Error('asked')
-      }
-      expect(advertisableAddresses(host, asked)).toEqual([host])
-    },
-  )
+  it.each(['10.0.3.7', '127.0.0.1', '::1', '2001:db8::1'])('is %s itself, and the machine is not asked for others', (host) => {
+    const asked = (): Interfaces => {
+      throw new Error('asked')
+    }
+    expect(advertisableAddresses(host, asked)).toEqual([host])
+  })
 
   it('is in canonical text', () => {
     expect(told('2001:DB8:0::1', {})).toBe('2001:db8::1')
@@ -245,13 +235,7 @@ describe('the address that others are told', () => {
 
   it('is followed by the others that can be tried instead', () => {
     expect(advertisableAddresses('0.0.0.0', () => machine)).toEqual(['10.0.3.7', '10.0.3.8', '172.17.0.1'])
-    expect(advertisableAddresses('::', () => machine)).toEqual([
-      '2001:db8::7',
-      '2001:db8:1::1',
-      '10.0.3.7',
-      '10.0.3.8',
-      '172.17.0.1',
-    ])
+    expect(advertisableAddresses('::', () => machine)).toEqual(['2001:db8::7', '2001:db8:1::1', '10.0.3.7', '10.0.3.8', '172.17.0.1'])
   })
 
   it('is, for ::, the IPv4 choice where IPv6 has link-local addresses only', () => {

@@ -55,8 +55,7 @@ export interface Tarball {
 
 /** Packs what the last build left in `dist`. */
 export async function pack(into: string, root: string = ROOT): Promise<Tarball> {
-  if (!existsSync(join(root, 'dist/src/index.js')))
-    throw new Error('There is nothing to pack: `npm run build` comes first')
+  if (!existsSync(join(root, 'dist/src/index.js'))) throw new Error('There is nothing to pack: `npm run build` comes first')
   const printed = await output(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', into)
   const [packed] = JSON.parse(printed) as readonly Packed[]
   if (packed === undefined) throw new Error(`npm packed nothing: ${printed}`)
@@ -77,20 +76,8 @@ export class Project implements Disposable {
    */
   async install(tarball: Tarball): Promise<void> {
     const runtime = ['msgpackr', 'eventemitter3'].map((name) => this.#copy(name))
-    await output(
-      this.folder,
-      'npm',
-      'install',
-      '--offline',
-      '--install-links',
-      '--ignore-scripts',
-      '--omit=optional',
-      '--no-audit',
-      '--no-fund',
-      '--no-package-lock',
-      tarball.file,
-      ...runtime,
-    )
+    await output(this.folder, 'npm', 'install', '--offline', '--install-links', '--ignore-scripts', '--omit=optional', '--no-audit',
+      '--no-fund', '--no-package-lock', tarball.file, ...runtime)
   }
 
   /** Copies a package without its scripts: npm 10 would run those that prepare a folder, whatever it is told. */

@@ -21,22 +21,18 @@ const PATIENCE = 3
 const steady = (text: string): string => text.trimEnd().replaceAll(/127\.0\.0\.1:\d+/g, '127.0.0.1:port')
 
 /** Either backend may get the gateway's first request, and the page shows api-1. */
-const fromFirstBackend = (text: string): string =>
-  text.startsWith('api-2') ? text.replaceAll(/api-2(.*\n)api-1/g, 'api-1$1api-2') : text
+const fromFirstBackend = (text: string): string => (text.startsWith('api-2') ? text.replaceAll(/api-2(.*\n)api-1/g, 'api-1$1api-2') : text)
 
 /** Runs all blocks of a page, in its order, and gives each output that differs from what the page shows. */
 async function runPage(page: string): Promise<readonly unknown[]> {
   const markdown = readFileSync(join(ROOT, page), 'utf8')
   const ports = new Map<string, string>()
-  for (const [port] of markdown.matchAll(/\b[78][04]\d\d\b(?= |\n|\/|\$|,|')/g))
-    if (!ports.has(port)) ports.set(port, `${await freePort()}`)
+  for (const [port] of markdown.matchAll(/\b[78][04]\d\d\b(?= |\n|\/|\$|,|')/g)) if (!ports.has(port)) ports.set(port, `${await freePort()}`)
   const onFreePorts = (text: string): string => text.replaceAll(/\b[78][04]\d\d\b/g, (port) => ports.get(port) ?? port)
   const blocks = blocksIn(markdown)
   const differences: unknown[] = []
   for (const [index, { language, text, from }] of blocks.entries()) {
-    const named =
-      [...markdown.slice(blocks[index - 1]?.to ?? 0, from).matchAll(/`(\w+\.mjs)`/g)].at(-1)?.[1] ??
-      `program-${index}.mjs`
+    const named = [...markdown.slice(blocks[index - 1]?.to ?? 0, from).matchAll(/`(\w+\.mjs)`/g)].at(-1)?.[1] ?? `program-${index}.mjs`
     let printed: string | undefined
     const shown = blocks[index + 1]?.language === 'text' ? blocks[index + 1]?.text : undefined
     if (language === 'js') {
@@ -46,20 +42,13 @@ async function runPage(page: string): Promise<readonly unknown[]> {
       await expectTwoTerminals(markdown, join(project, 'member.mjs'))
     } else if (language === 'sh') {
       // `npm test` is what runs this. The demo has its own CI step, and install.release.test.ts installs from git.
-      const lines = text
-        .replace(' && npm run demo', '')
-        .split('\n')
-        .filter((line) => !/npm test|git\+file:/.test(line))
+      const lines = text.replace(' && npm run demo', '').split('\n').filter((line) => !/npm test|git\+file:/.test(line))
       const isInClone = (line: string): boolean => /^npm (?:ci|pack)\b/.test(line)
       for (const line of lines.filter(isInClone)) await output(clone, 'bash', '-c', line)
-      const own = onFreePorts(lines.filter((line) => !isInClone(line)).join('\n')).replaceAll(
-        /sleep (\d+)/g,
-        (_, seconds) => `sleep ${PATIENCE * Number(seconds)}`,
-      )
+      const own = onFreePorts(lines.filter((line) => !isInClone(line)).join('\n')).replaceAll(/sleep (\d+)/g, (_, seconds) => `sleep ${PATIENCE * Number(seconds)}`)
       printed = await output(project, 'bash', '-c', own)
     }
-    if (shown !== undefined && printed !== undefined && steady(fromFirstBackend(printed)) !== steady(shown))
-      differences.push({ page, text, printed, shown })
+    if (shown !== undefined && printed !== undefined && steady(fromFirstBackend(printed)) !== steady(shown)) differences.push({ page, text, printed, shown })
   }
   return differences
 }

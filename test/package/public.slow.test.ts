@@ -57,11 +57,7 @@ function moduleAt(path: string): Module {
   const before = modules.get(path)
   if (before !== undefined) return before
   const [declared, imported, exported] = [new Map<string, string>(), new Map<string, Place>(), new Map<string, Place>()]
-  const text = readFileSync(join(ROOT, 'dist', path), 'utf8')
-    .replaceAll(COMMENT, '')
-    .replaceAll(/^\s*\n/gm, '')
-    .replaceAll(BROKEN, ' ')
-    .replaceAll('[ ', '[')
+  const text = readFileSync(join(ROOT, 'dist', path), 'utf8').replaceAll(COMMENT, '').replaceAll(/^\s*\n/gm, '').replaceAll(BROKEN, ' ').replaceAll('[ ', '[')
   const augmentations: Augmentation[] = []
   for (const [statement] of text.matchAll(STATEMENT)) {
     const [, isExported, name] = DECLARATION.exec(statement) ?? []
@@ -76,18 +72,13 @@ function moduleAt(path: string): Module {
       declared.set(name, [declared.get(name) ?? '', statement.replace(/^export /, '').trimEnd()].join('\n').trimStart())
       if (isExported !== undefined) exported.set(name, { module: path, name })
     } else if (list !== undefined) {
-      for (const item of list
-        .split(',')
-        .map((each) => each.trim().replace(/^type /, ''))
-        .filter((each) => each !== '')) {
+      for (const item of list.split(',').map((each) => each.trim().replace(/^type /, '')).filter((each) => each !== '')) {
         const [there = '', here = there] = item.split(' as ')
         const names = verb === 'import' ? imported : exported
         names.set(here, { module: from === undefined ? path : resolved(path, from), name: there })
       }
-    } else if (whole !== undefined && whence !== undefined)
-      imported.set(whole, { module: resolved(path, whence), name: whole })
-    else if (!statement.startsWith("import '"))
-      throw new Error(`${path} has a statement that this test cannot read: ${statement}`)
+    } else if (whole !== undefined && whence !== undefined) imported.set(whole, { module: resolved(path, whence), name: whole })
+    else if (!statement.startsWith("import '")) throw new Error(`${path} has a statement that this test cannot read: ${statement}`)
   }
   const loads = [...text.matchAll(SPECIFIER)].map(([, specifier = '']) => resolved(path, specifier))
   const read = { declared, imported, exported, loads, augmentations }
@@ -107,9 +98,7 @@ function augmentationsOf(entry: string): Augmentation[] {
 }
 
 function mergedInto({ module, name }: Place): Augmentation[] {
-  return augmentationsOf(ENTRIES.rollcall.built).filter(
-    ({ target }) => target.module === module && target.name === name,
-  )
+  return augmentationsOf(ENTRIES.rollcall.built).filter(({ target }) => target.module === module && target.name === name)
 }
 
 /** Where something is declared that may have come through several modules. */
@@ -124,9 +113,7 @@ function origin({ module, name }: Place): Place {
 function propertyOf(type: Place, property: string): string {
   const { module, name } = origin(type)
   const text = moduleAt(module).declared.get(name) ?? ''
-  const values = [...text.matchAll(new RegExp(`^ {4}(?:readonly )?${property}: (.*);$`, 'gm'))].map(
-    ([, value]) => value,
-  )
+  const values = [...text.matchAll(new RegExp(`^ {4}(?:readonly )?${property}: (.*);$`, 'gm'))].map(([, value]) => value)
   return [...values, ...namedParts(text, module).map((part) => propertyOf(part, property))].join(' | ')
 }
 
@@ -134,9 +121,7 @@ function propertyOf(type: Place, property: string): string {
 function namedParts(declaration: string, module: string): Place[] {
   const [, registry] = /= (\w+)\[keyof \1\];$/.exec(declaration) ?? []
   if (registry !== undefined) {
-    return mergedInto(origin({ module, name: registry })).flatMap(({ members, source }) =>
-      typesNamedIn(members, source),
-    )
+    return mergedInto(origin({ module, name: registry })).flatMap(({ members, source }) => typesNamedIn(members, source))
   }
   const [, union = ''] = /^type \w+ =([^]*)/.exec(declaration.replaceAll(/^ .*/gm, '')) ?? []
   return typesNamedIn(union, module)
@@ -155,23 +140,16 @@ function collect(place: Place, found: Map<string, string>): void {
   const declaration = moduleAt(module).declared.get(name)
   if (declaration === undefined) throw new Error(`${module} does not declare ${name}`)
   // Of a type that is named for one of its properties, the others are no promise.
-  const text = declaration.replaceAll(/(\w+)\['(\w+)'\]/g, (_, type: string, property: string) =>
-    propertyOf({ module, name: type }, property),
-  )
+  const text = declaration.replaceAll(/(\w+)\['(\w+)'\]/g, (_, type: string, property: string) => propertyOf({ module, name: type }, property))
   const merged = mergedInto({ module, name })
-  found.set(
-    key,
-    text.replace(/\}$/, () => `${merged.map(({ members }) => members).join('')}}`),
-  )
+  found.set(key, text.replace(/\}$/, () => `${merged.map(({ members }) => members).join('')}}`))
   collectReferences(text, module, found)
   for (const { members, source } of merged) collectReferences(members, source, found)
 }
 
 function collectReferences(text: string, module: string, found: Map<string, string>): void {
   const { declared, imported } = moduleAt(module)
-  for (const [word] of text
-    .replaceAll(/'[^'\n]*'/g, "''")
-    .matchAll(/(?<![\w#.])[A-Z]\w*|(?<=\btypeof )\w+|\b\w+(?=\.[A-Z])/g)) {
+  for (const [word] of text.replaceAll(/'[^'\n]*'/g, "''").matchAll(/(?<![\w#.])[A-Z]\w*|(?<=\btypeof )\w+|\b\w+(?=\.[A-Z])/g)) {
     if (declared.has(word)) collect({ module, name: word }, found)
     else if (imported.has(word)) collect(imported.get(word) as Place, found)
   }
@@ -179,7 +157,7 @@ function collectReferences(text: string, module: string, found: Map<string, stri
 
 /** Key: what users import. In this order: what one has is not written down again for the next. */
 const ENTRIES = {
-  rollcall: { built: 'src/index.d.ts', names: rollcall },
+  'rollcall': { built: 'src/index.d.ts', names: rollcall },
   'rollcall/sim': { built: 'sim/index.d.ts', names: sim },
   'rollcall/sim/arbitraries': { built: 'sim/arbitraries.d.ts', names: arbitraries },
   'rollcall/sim/backends': { built: 'sim/backends/index.d.ts', names: backends },
@@ -204,49 +182,18 @@ function typesOf(entry: Entry): string {
       else texts.set(`as ${name}`, `export { ${declared} as ${name} }`)
     }
     const nameIn = (key: string): string => key.slice(key.indexOf(' ') + 1)
-    return [...texts]
-      .map(([key, text]) => [nameIn(key), text].join('\n'))
-      .sort()
-      .map((text) => text.slice(text.indexOf('\n') + 1))
-      .join('\n\n')
+    return [...texts].map(([key, text]) => [nameIn(key), text].join('\n')).sort().map((text) => text.slice(text.indexOf('\n') + 1)).join('\n\n')
   }
   return ''
 }
 
 describe('What users import', () => {
   it('has these names at run time', () => {
-    expect(
-      Object.fromEntries(Object.entries(ENTRIES).map(([entry, { names }]) => [entry, Object.keys(names).sort()])),
-    ).toEqual({
-      rollcall: [
-        'Cluster',
-        'NameConflictError',
-        'RollcallError',
-        'bounds',
-        'metricFamilies',
-        'oldestOf',
-        'ownersOf',
-        'prometheusText',
-        'suspectsLast',
-      ],
+    expect(Object.fromEntries(Object.entries(ENTRIES).map(([entry, { names }]) => [entry, Object.keys(names).sort()]))).toEqual({
+      'rollcall': ['Cluster', 'NameConflictError', 'RollcallError', 'bounds', 'metricFamilies', 'oldestOf', 'ownersOf', 'prometheusText', 'suspectsLast'],
       'rollcall/sim': [
-        'DatagramCodec',
-        'FAULT_KINDS',
-        'MOMENTS',
-        'PropertyError',
-        'Simulation',
-        'SimulationError',
-        'checkProperty',
-        'describeScenario',
-        'drawScenario',
-        'failsLike',
-        'parseScenario',
-        'play',
-        'playTwice',
-        'replayCommand',
-        'scenarioFile',
-        'scenarioText',
-        'shrink',
+        'DatagramCodec', 'FAULT_KINDS', 'MOMENTS', 'PropertyError', 'Simulation', 'SimulationError', 'checkProperty', 'describeScenario', 'drawScenario', 'failsLike', 'parseScenario', 'play',
+        'playTwice', 'replayCommand', 'scenarioFile', 'scenarioText', 'shrink',
       ],
       'rollcall/sim/arbitraries': ['linkOptions', 'scenario', 'settings', 'step'],
       'rollcall/sim/backends': ['postgres', 'redis'],
@@ -254,12 +201,9 @@ describe('What users import', () => {
     })
   })
 
-  it.each(['rollcall', 'rollcall/sim'] as const)(
-    'includes the messages of the layers when imported alone: %s',
-    (entry) => {
-      expect(augmentationsOf(ENTRIES[entry].built).map(({ source }) => source)).toContain('src/layers/index.d.ts')
-    },
-  )
+  it.each(['rollcall', 'rollcall/sim'] as const)('includes the messages of the layers when imported alone: %s', (entry) => {
+    expect(augmentationsOf(ENTRIES[entry].built).map(({ source }) => source)).toContain('src/layers/index.d.ts')
+  })
 
   it('includes every type that the signatures of rollcall use', () => {
     const hidden = [...typesOf('rollcall').matchAll(/^(?:declare \w+|interface|type) (\w+)/gm)].map(([, name]) => name)

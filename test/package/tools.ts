@@ -65,14 +65,8 @@ if (first !== second || !/TimeoutError,tea/.test(first)) throw new Error(first +
 console.log('the same twice')
 process.exit()
 `
-const FASTIFY = simulated(
-  "import Fastify from 'fastify'",
-  "{ const app = Fastify(); app.post('/items', async ({ body }) => body); await app.listen({ port: 3000, host: '0.0.0.0' }) }",
-)
-const EXPRESS = simulated(
-  "import express from 'express'",
-  "express().use(express.json()).post('/items', (request, response) => void response.json(request.body)).listen(3000)",
-)
+const FASTIFY = simulated("import Fastify from 'fastify'", "{ const app = Fastify(); app.post('/items', async ({ body }) => body); await app.listen({ port: 3000, host: '0.0.0.0' }) }")
+const EXPRESS = simulated("import express from 'express'", "express().use(express.json()).post('/items', (request, response) => void response.json(request.body)).listen(3000)")
 
 interface Tool {
   readonly title: string
@@ -88,67 +82,34 @@ const platform = process.platform === 'win32' ? 'win' : process.platform
 const nodePackage = (version: string): string => `node-${platform}-${process.arch}@${version}`
 const node = (version: string, ...words: readonly string[]): readonly string[] => npx(nodePackage(version), ...words)
 /** Jest leaves ES modules to Node only with this option of Node. */
-const jest = (folder: string, ...packages: readonly string[]): readonly string[] => [
-  'npx',
-  '--yes',
-  ...packages,
-  '--package',
-  'jest@30.5.2',
-  '--node-options=--experimental-vm-modules',
-  'jest',
-  '--rootDir',
-  folder,
-]
+const jest = (folder: string, ...packages: readonly string[]): readonly string[] =>
+  ['npx', '--yes', ...packages, '--package', 'jest@30.5.2', '--node-options=--experimental-vm-modules', 'jest', '--rootDir', folder]
 const here = (...words: readonly string[]): readonly string[] => [process.execPath, ...words]
 
 const threaded = (text: string): string => text.replace('port: 0,', 'port: 0, thread: true,')
 /** A late event loop, and a lookup that has to wait for its turn, make a member read the system's settings. */
-const delayed = (text: string): string =>
-  `const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
+const delayed = (text: string): string => `const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150), 200).unref()
 ${text}`
-    .replace('[one.self.address]', "['localhost:' + one.self.port]")
-    .replace('const two', "globalThis[Symbol.for('rollcall.dns.lastTurn')] = sleep(1000); $&")
-    .replace('await one.broadcast', 'await sleep(3000); $&')
+  .replace('[one.self.address]', "['localhost:' + one.self.port]")
+  .replace('const two', "globalThis[Symbol.for('rollcall.dns.lastTurn')] = sleep(1000); $&")
+  .replace('await one.broadcast', 'await sleep(3000); $&')
 const THREAD_FILES = {
   'delayed-thread.mjs': delayed(threaded(IMPORTED)),
   'thread.mjs': threaded(IMPORTED),
-  'refused.mjs': threaded(IMPORTED).replace(
-    /main\(\)\n$/,
-    'main().catch((error) => console.log(error.code, error.message))',
-  ),
-  'forked.mjs': `import cluster from 'node:cluster'\n${threaded(IMPORTED)}`.replace(
-    /main\(\)\n$/,
-    'if (cluster.isPrimary) cluster.fork(); else main().then(() => process.disconnect())',
-  ),
+  'refused.mjs': threaded(IMPORTED).replace(/main\(\)\n$/, 'main().catch((error) => console.log(error.code, error.message))'),
+  'forked.mjs': `import cluster from 'node:cluster'\n${threaded(IMPORTED)}`
+    .replace(/main\(\)\n$/, 'if (cluster.isPrimary) cluster.fork(); else main().then(() => process.disconnect())'),
   'jest-thread/package.json': '{}',
   'jest-thread/a.test.js': `${threaded(program('let Cluster'))}it('joins', async () => { ({ Cluster } = await import('rollcall')); await main() }, 60000)`,
 }
-const bundled = (source: string, out: string, ...flags: readonly string[]): Tool['steps'] => [
-  npx('esbuild@0.28.2', source, '--bundle', '--platform=node', `--outfile=${out}`, ...flags),
-  here(out),
-]
+const bundled = (source: string, out: string, ...flags: readonly string[]): Tool['steps'] =>
+  [npx('esbuild@0.28.2', source, '--bundle', '--platform=node', `--outfile=${out}`, ...flags), here(out)]
 /** Has no `node_modules`, so a bundle that runs here is complete. */
 using deployment = new Project()
 const deployed = (path: string): string => join(deployment.folder, path)
 const webpack = (source: string, folder: string): Tool['steps'] => [
-  [
-    'npx',
-    '--yes',
-    '--package',
-    'webpack@5.114.1',
-    '--package',
-    'webpack-cli@6.0.1',
-    'webpack',
-    'build',
-    source,
-    '--target',
-    'node',
-    '--mode',
-    'production',
-    '--output-path',
-    folder,
-  ],
+  ['npx', '--yes', '--package', 'webpack@5.114.1', '--package', 'webpack-cli@6.0.1', 'webpack', 'build', source, '--target', 'node', '--mode', 'production', '--output-path', folder],
   here(join(folder, 'main.js')),
 ]
 /** Deno prompts for a permission only in a terminal, which `script` provides. Each prompt is answered with no. */
@@ -158,8 +119,7 @@ const deno = (...words: readonly string[]): readonly string[] => {
   return ['sh', '-c', `while sleep 1 && echo n; do :; done | env -u DENO_NO_PROMPT ${script}`]
 }
 const DONE_WITHOUT_PROMPT = new RegExp(`^(?![^]*Deno requests)[^]*${DONE}`)
-const restricted = (...words: readonly string[]): readonly string[] =>
-  node('24', '--permission', '--allow-fs-read=*', ...words)
+const restricted = (...words: readonly string[]): readonly string[] => node('24', '--permission', '--allow-fs-read=*', ...words)
 
 const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'node:cluster', steps: [here('forked.mjs')] },
@@ -171,26 +131,13 @@ const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'esbuild', steps: bundled('thread.mjs', deployed('esbuild.mjs'), '--format=esm') },
   { title: 'esbuild, to minified CommonJS', steps: bundled('thread.mjs', deployed('esbuild.cjs'), '--minify') },
   { title: 'webpack', steps: webpack('./thread.mjs', deployed('webpack')) },
-  {
-    title: 'ncc',
-    steps: [
-      npx('@vercel/ncc@0.45.0', 'build', 'thread.mjs', '--out', deployed('ncc')),
-      here(deployed('ncc/index.mjs')),
-    ],
-  },
+  { title: 'ncc', steps: [npx('@vercel/ncc@0.45.0', 'build', 'thread.mjs', '--out', deployed('ncc')), here(deployed('ncc/index.mjs'))] },
   {
     title: 'bun build',
-    steps: [
-      npx(current('bun'), 'build', 'thread.mjs', '--target=bun', '--outdir', deployed('bun')),
-      npx(current('bun'), '--no-install', deployed('bun/thread.js')),
-    ],
+    steps: [npx(current('bun'), 'build', 'thread.mjs', '--target=bun', '--outdir', deployed('bun')), npx(current('bun'), '--no-install', deployed('bun/thread.js'))],
   },
   { title: 'permission granted', steps: [restricted('--allow-worker', 'thread.mjs')] },
-  {
-    title: 'the error without permission',
-    steps: [restricted('refused.mjs')],
-    prints: /ROLLCALL_THREAD.*--allow-worker/,
-  },
+  { title: 'the error without permission', steps: [restricted('refused.mjs')], prints: /ROLLCALL_THREAD.*--allow-worker/ },
 ]
 
 const TOOLS: readonly Tool[] = [
@@ -199,11 +146,7 @@ const TOOLS: readonly Tool[] = [
     { title: `Node ${version}, import`, files: { 'main.mjs': IMPORTED }, steps: [node(version, 'main.mjs')] },
     { title: `Node ${version}, require()`, files: { 'main.cjs': REQUIRED }, steps: [node(version, 'main.cjs')] },
   ]),
-  {
-    title: 'Node 20.19.0, import() in CommonJS',
-    files: { 'later.cjs': IMPORTED_LATER },
-    steps: [node('20.19.0', 'later.cjs')],
-  },
+  { title: 'Node 20.19.0, import() in CommonJS', files: { 'later.cjs': IMPORTED_LATER }, steps: [node('20.19.0', 'later.cjs')] },
   { title: 'Node 22.18.0, TypeScript as it is', files: { 'main.mts': IMPORTED }, steps: [node('22.18.0', 'main.mts')] },
   { title: 'tsx', files: { 'main.mts': IMPORTED }, steps: [npx('tsx@4.23.16', 'main.mts')] },
   { title: 'tsx, CommonJS', files: { 'main.ts': IMPORTED }, steps: [npx('tsx@4.23.16', 'main.ts')] },
@@ -211,23 +154,7 @@ const TOOLS: readonly Tool[] = [
     title: 'TypeScript 5.9, module: commonjs',
     files: { 'old.ts': IMPORTED },
     steps: [
-      [
-        'npx',
-        '--yes',
-        '--package',
-        'typescript@5.9.3',
-        'tsc',
-        '--strict',
-        '--module',
-        'commonjs',
-        '--target',
-        'es2022',
-        '--types',
-        'node',
-        '--outDir',
-        'old',
-        'old.ts',
-      ],
+      ['npx', '--yes', '--package', 'typescript@5.9.3', 'tsc', '--strict', '--module', 'commonjs', '--target', 'es2022', '--types', 'node', '--outDir', 'old', 'old.ts'],
       here('old/old.js'),
     ],
   },
@@ -235,57 +162,20 @@ const TOOLS: readonly Tool[] = [
     title: 'TypeScript 5.9, module: nodenext',
     files: { 'new.mts': IMPORTED },
     steps: [
-      [
-        'npx',
-        '--yes',
-        '--package',
-        'typescript@5.9.3',
-        'tsc',
-        '--strict',
-        '--module',
-        'nodenext',
-        '--target',
-        'es2022',
-        '--types',
-        'node',
-        '--outDir',
-        'new',
-        'new.mts',
-      ],
+      ['npx', '--yes', '--package', 'typescript@5.9.3', 'tsc', '--strict', '--module', 'nodenext', '--target', 'es2022', '--types', 'node', '--outDir', 'new', 'new.mts'],
       here('new/new.mjs'),
     ],
   },
-  {
-    title: 'Vitest',
-    files: { 'vitest/cache.test.js': TESTS },
-    steps: [npx('vitest@4.1.12', 'run', '--dir', 'vitest')],
-    prints: /2 passed/,
-  },
+  { title: 'Vitest', files: { 'vitest/cache.test.js': TESTS }, steps: [npx('vitest@4.1.12', 'run', '--dir', 'vitest')], prints: /2 passed/ },
   {
     title: 'Vitest, the current one',
     files: { 'vitest/cache.test.js': TESTS },
-    steps: [
-      [
-        'npx',
-        '--yes',
-        '--package',
-        nodePackage('24'),
-        '--package',
-        current('vitest'),
-        'vitest',
-        'run',
-        '--dir',
-        'vitest',
-      ],
-    ],
+    steps: [['npx', '--yes', '--package', nodePackage('24'), '--package', current('vitest'), 'vitest', 'run', '--dir', 'vitest']],
     prints: /2 passed/,
   },
   {
     title: 'Jest',
-    files: {
-      'jest/package.json': '{ "type": "module", "jest": { "transform": {} } }',
-      'jest/cache.test.js': TESTS_OF_JEST,
-    },
+    files: { 'jest/package.json': '{ "type": "module", "jest": { "transform": {} } }', 'jest/cache.test.js': TESTS_OF_JEST },
     steps: [jest('jest')],
     prints: /2 passed/,
   },
@@ -300,51 +190,18 @@ const TOOLS: readonly Tool[] = [
   },
   {
     title: 'Jest, require() on Node 24',
-    files: {
-      'jest-require/package.json': '{}',
-      'jest-require/cache.test.js': `${program("const { Cluster } = require('rollcall')")}it('joins', main)\n`,
-    },
+    files: { 'jest-require/package.json': '{}', 'jest-require/cache.test.js': `${program("const { Cluster } = require('rollcall')")}it('joins', main)\n` },
     steps: [jest('jest-require', '--package', nodePackage('24'))],
     prints: /1 passed/,
   },
-  {
-    title: 'esbuild',
-    files: { 'main.mjs': IMPORTED },
-    steps: [
-      npx('esbuild@0.28.2', 'main.mjs', '--bundle', '--platform=node', '--format=esm', '--outfile=esbuild.mjs'),
-      here('esbuild.mjs'),
-    ],
-  },
-  {
-    title: 'esbuild, to CommonJS',
-    files: { 'main.mjs': IMPORTED },
-    steps: [
-      npx('esbuild@0.28.2', 'main.mjs', '--bundle', '--platform=node', '--outfile=esbuild.cjs'),
-      here('esbuild.cjs'),
-    ],
-  },
+  { title: 'esbuild', files: { 'main.mjs': IMPORTED }, steps: [npx('esbuild@0.28.2', 'main.mjs', '--bundle', '--platform=node', '--format=esm', '--outfile=esbuild.mjs'), here('esbuild.mjs')] },
+  { title: 'esbuild, to CommonJS', files: { 'main.mjs': IMPORTED }, steps: [npx('esbuild@0.28.2', 'main.mjs', '--bundle', '--platform=node', '--outfile=esbuild.cjs'), here('esbuild.cjs')] },
   {
     title: 'Rollup',
     files: { 'main.mjs': IMPORTED },
     steps: [
-      [
-        'npx',
-        '--yes',
-        '--package',
-        'rollup@4.71.1',
-        '--package',
-        '@rollup/plugin-node-resolve@16.0.3',
-        '--package',
-        '@rollup/plugin-commonjs@29.0.0',
-        'rollup',
-        'main.mjs',
-        '--plugin',
-        'node-resolve',
-        '--plugin',
-        'commonjs',
-        '--file',
-        'rollup.mjs',
-      ],
+      ['npx', '--yes', '--package', 'rollup@4.71.1', '--package', '@rollup/plugin-node-resolve@16.0.3', '--package', '@rollup/plugin-commonjs@29.0.0', 'rollup',
+        'main.mjs', '--plugin', 'node-resolve', '--plugin', 'commonjs', '--file', 'rollup.mjs'],
       here('rollup.mjs'),
     ],
   },
@@ -355,32 +212,17 @@ const TOOLS: readonly Tool[] = [
   },
   { title: 'Bun', files: { 'main.mjs': IMPORTED }, steps: [npx(current('bun'), 'main.mjs')] },
   { title: 'Deno', files: { 'main.mjs': IMPORTED }, steps: [deno('main.mjs')], prints: DONE_WITHOUT_PROMPT },
-  {
-    title: 'Deno, with delays',
-    files: { 'delayed.mjs': delayed(IMPORTED) },
-    steps: [deno('delayed.mjs')],
-    prints: DONE_WITHOUT_PROMPT,
-  },
-  {
-    title: 'Deno, a prompt is noticed',
-    files: { 'prompt.mjs': 'try { Deno.env.toObject() } catch {}' },
-    steps: [deno('prompt.mjs')],
-    prints: /Deno requests/,
-  },
+  { title: 'Deno, with delays', files: { 'delayed.mjs': delayed(IMPORTED) }, steps: [deno('delayed.mjs')], prints: DONE_WITHOUT_PROMPT },
+  { title: 'Deno, a prompt is noticed', files: { 'prompt.mjs': 'try { Deno.env.toObject() } catch {}' }, steps: [deno('prompt.mjs')], prints: /Deno requests/ },
   // These install something, and npm then links what is installed already: Deno does not follow such links.
   ...Object.entries({ 'fastify@5.6.2': FASTIFY, 'express@5.2.1': EXPRESS }).map(([name, text]) => ({
-    title: `rollcall/sim/node with ${name}`,
-    files: { 'service.mjs': text },
-    steps: [['npm', 'install', '--no-save', '--no-audit', '--no-fund', name], here('service.mjs')],
-    prints: /the same twice/,
+    title: `rollcall/sim/node with ${name}`, files: { 'service.mjs': text },
+    steps: [['npm', 'install', '--no-save', '--no-audit', '--no-fund', name], here('service.mjs')], prints: /the same twice/,
   })),
 ]
 
 /** What went wrong, or undefined. */
-async function problemOf(
-  project: Project,
-  { files, steps, prints = new RegExp(DONE) }: Tool,
-): Promise<string | undefined> {
+async function problemOf(project: Project, { files, steps, prints = new RegExp(DONE) }: Tool): Promise<string | undefined> {
   for (const [path, text] of Object.entries(files)) project.write(path, text)
   let last: Ended | undefined
   for (const [command = '', ...words] of steps) {

@@ -14,16 +14,10 @@ vi.setConfig({ testTimeout: 120_000 })
 const children: ChildProcess[] = []
 
 /** Both reports of a process, whenever they come. */
-function startEight(
-  number: number,
-  ...seeds: readonly string[]
-): { readonly started: Promise<Started>; readonly whole: Promise<Whole> } {
+function startEight(number: number, ...seeds: readonly string[]): { readonly started: Promise<Started>; readonly whole: Promise<Whole> } {
   const child = launchNode(EIGHT, [`${number}`, ...seeds])
   children.push(child)
-  return {
-    started: nextMessage<Started>(child, ({ type }) => type === 'started'),
-    whole: nextMessage<Whole>(child, ({ type }) => type === 'whole'),
-  }
+  return { started: nextMessage<Started>(child, ({ type }) => type === 'started'), whole: nextMessage<Whole>(child, ({ type }) => type === 'whole') }
 }
 
 describe('64 members, eight in each of eight processes', () => {

@@ -75,12 +75,8 @@ const LONG = { maxLength: 200, size: 'max' } as const
 
 /** Any joins, leaves and periods; and periods in each of which one leaves and one joins, which is the hardest. */
 const scripts: fc.Arbitrary<readonly Step[]> = fc.oneof(
-  fc.array(
-    fc.oneof({ weight: 2, arbitrary: join }, { weight: 1, arbitrary: leave }, { weight: 4, arbitrary: next }),
-    LONG,
-  ),
-  fc
-    .tuple(fc.integer({ min: 1, max: 9 }), fc.array(fc.tuple(leave, join, next), LONG))
+  fc.array(fc.oneof({ weight: 2, arbitrary: join }, { weight: 1, arbitrary: leave }, { weight: 4, arbitrary: next }), LONG),
+  fc.tuple(fc.integer({ min: 1, max: 9 }), fc.array(fc.tuple(leave, join, next), LONG))
     .map(([members, churn]) => [...Array<Step>(members).fill({ does: 'join' }), ...churn.flat()]),
 )
 
@@ -120,10 +116,7 @@ class LiteralRotation implements Turns {
 
 describe('P1 Who stays a member', () => {
   it('is asked within 2n - 1 periods, after joining too, and at most once a round', () => {
-    fc.assert(
-      promise((random) => new NamedRotation(random)),
-      { numRuns: 400 },
-    )
+    fc.assert(promise((random) => new NamedRotation(random)), { numRuns: 400 })
   })
 
   it.each([
@@ -156,15 +149,13 @@ describe('P1 The same check finds the fault of a rotation', () => {
   })
 
   it('that asks at random', () => {
-    expect(
-      fault((random) => {
-        const members: string[] = []
-        return {
-          add: (name) => void members.push(name),
-          remove: (name) => void members.splice(members.indexOf(name), 1),
-          next: () => (members.length === 0 ? undefined : members[below(random, members.length)]),
-        }
-      }),
-    ).toBe(true)
+    expect(fault((random) => {
+      const members: string[] = []
+      return {
+        add: (name) => void members.push(name),
+        remove: (name) => void members.splice(members.indexOf(name), 1),
+        next: () => (members.length === 0 ? undefined : members[below(random, members.length)]),
+      }
+    })).toBe(true)
   })
 })

@@ -166,9 +166,7 @@ describe('R3 Engines that are at rest', () => {
     world.run(30_000)
     const sent = world.sent.slice(before)
     const ofKind = (kind: string): readonly Sent[] => sent.filter(({ packet }) => packet.message.kind === kind)
-    expect(new Set(sent.map(({ packet }) => packet.message.kind))).toEqual(
-      new Set(['ping', 'ack', 'hello', 'challenge']),
-    )
+    expect(new Set(sent.map(({ packet }) => packet.message.kind))).toEqual(new Set(['ping', 'ack', 'hello', 'challenge']))
     expect([ofKind('ping').length, ofKind('ack').length]).toEqual([90, 90])
     expect(sent.every(({ packet }) => packet.updates.length === 0)).toBe(true)
     const digests = sent.flatMap(({ packet: { message } }) => ('digest' in message ? [message.digest.sum] : []))
@@ -199,15 +197,9 @@ describe('R6 Two clusters that meet', () => {
     world.run(5000)
     a.input((engine) => engine.greet([c.address], true, at(world.nowMs)))
     world.run(20)
-    expect([a.story.slice(-2).sort(), c.story.slice(-2).sort()]).toEqual([
-      ['join c', 'join d'],
-      ['join a', 'join b'],
-    ])
+    expect([a.story.slice(-2).sort(), c.story.slice(-2).sort()]).toEqual([['join c', 'join d'], ['join a', 'join b']])
     world.run(200)
-    expect([b.story.slice(-2).sort(), d.story.slice(-2).sort()]).toEqual([
-      ['join c', 'join d'],
-      ['join a', 'join b'],
-    ])
+    expect([b.story.slice(-2).sort(), d.story.slice(-2).sort()]).toEqual([['join c', 'join d'], ['join a', 'join b']])
   })
 })
 
@@ -217,10 +209,7 @@ describe('One that leaves', () => {
     const [a, b, c] = trio(world)
     c.input((engine) => engine.leave(1000, at(world.nowMs)))
     world.run(500)
-    expect([a.storyOf('c'), b.storyOf('c')]).toEqual([
-      ['join c', 'leave c (left)'],
-      ['join c', 'leave c (left)'],
-    ])
+    expect([a.storyOf('c'), b.storyOf('c')]).toEqual([['join c', 'leave c (left)'], ['join c', 'leave c (left)']])
     expect(c.story.at(-1)).toBe('departed')
     expect(c.log.at(-1)?.atMs).toBeLessThan(3100)
   })
@@ -256,9 +245,7 @@ describe('One that crashes', () => {
     world.run(3 * 1000 + 1000 + LEAST_MS + 1000)
     for (const other of [a, b]) {
       expect(other.storyOf('c')).toEqual(['join c', 'suspect c', 'leave c (failed)'])
-      const times = other.log
-        .filter(({ atMs, event: { type } }) => atMs >= crashedAt && (type === 'suspect' || type === 'leave'))
-        .map(({ atMs }) => atMs)
+      const times = other.log.filter(({ atMs, event: { type } }) => atMs >= crashedAt && (type === 'suspect' || type === 'leave')).map(({ atMs }) => atMs)
       expect((times[1] as number) - (times[0] as number)).toBeGreaterThanOrEqual(LEAST_MS)
     }
   })
@@ -305,12 +292,9 @@ describe('One that others cannot reach for a while', () => {
     for (const other of [a, b]) expect(other.storyOf('c')).toEqual(['join c', 'suspect c', 'leave c (failed)'])
     c.paused = false
     world.run(1500)
-    for (const other of [a, b])
-      expect(other.storyOf('c')).toEqual(['join c', 'suspect c', 'leave c (failed)', 'join c'])
+    for (const other of [a, b]) expect(other.storyOf('c')).toEqual(['join c', 'suspect c', 'leave c (failed)', 'join c'])
     expect(c.engine.counters.refutations).toBeGreaterThan(0)
-    expect(a.log.at(-1)?.event).toMatchObject({
-      claim: { instance: c.engine.self.instance, incarnation: c.engine.self.incarnation },
-    })
+    expect(a.log.at(-1)?.event).toMatchObject({ claim: { instance: c.engine.self.instance, incarnation: c.engine.self.incarnation } })
   })
 
   it('H2 comes together again with the others when the network does, however long it was apart', () => {
@@ -318,19 +302,12 @@ describe('One that others cannot reach for a while', () => {
     const [a, b, c] = trio(world)
     world.loses = apart(a)
     world.run(60_000)
-    expect([a, b, c].map(({ story }) => story.filter((each) => each.endsWith('(failed)')).sort())).toEqual([
-      ['leave b (failed)', 'leave c (failed)'],
-      ['leave a (failed)'],
-      ['leave a (failed)'],
-    ])
+    expect([a, b, c].map(({ story }) => story.filter((each) => each.endsWith('(failed)')).sort())).toEqual(
+      [['leave b (failed)', 'leave c (failed)'], ['leave a (failed)'], ['leave a (failed)']])
     world.loses = () => false
     // Their seed is greeted each 30 s.
     world.run(33_000)
-    for (const [process, names] of [
-      [a, 'bc'],
-      [b, 'ac'],
-      [c, 'ab'],
-    ] as const) {
+    for (const [process, names] of [[a, 'bc'], [b, 'ac'], [c, 'ab']] as const) {
       for (const name of names) expect(process.storyOf(name).at(-1)).toBe(`join ${name}`)
     }
     expect([b.storyOf('c'), c.storyOf('b')]).toEqual([['join c'], ['join b']])

@@ -21,16 +21,12 @@ function meeting(): Meeting {
   const seed = world.start('seed')
   const older = world.start('x', { address: HERE, seeds: [seed.address] })
   world.run(3000)
-  const newcomer = (address = ELSEWHERE, incarnation = 5000): Process =>
-    world.start('x', { address, incarnation, seeds: [seed.address] })
+  const newcomer = (address = ELSEWHERE, incarnation = 5000): Process => world.start('x', { address, incarnation, seeds: [seed.address] })
   return { world, seed, older, newcomer }
 }
 
 describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
-  it.each([
-    ['newer', 5000],
-    ['older', 1],
-  ])('is told so, its number being %s, and the first one only gets a notice', (_, incarnation) => {
+  it.each([['newer', 5000], ['older', 1]])('is told so, its number being %s, and the first one only gets a notice', (_, incarnation) => {
     const { world, seed, older, newcomer } = meeting()
     const before = older.engine.self
     const late = newcomer(ELSEWHERE, incarnation)
@@ -50,20 +46,17 @@ describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
     expect(late.story).toContain('conflict x')
   })
 
-  it.each([0, 0.1, 0.3, 1, 20])(
-    'is the younger one, if two start within %s ms and ask each other: the other goes on',
-    (apartMs) => {
-      const world = new World()
-      const seeds = [HERE, ELSEWHERE, world.start('seed').address]
-      const first = world.start('x', { address: HERE, incarnation: 1000, seeds })
-      world.run(apartMs)
-      const second = world.start('x', { address: ELSEWHERE, incarnation: 1001, seeds })
-      while (!second.story.includes('conflict x')) world.run(0.5)
-      world.crash(second)
-      world.run(5000)
-      expect([first.story.includes('conflict x'), first.engine.join.isSettled]).toEqual([false, true])
-    },
-  )
+  it.each([0, 0.1, 0.3, 1, 20])('is the younger one, if two start within %s ms and ask each other: the other goes on', (apartMs) => {
+    const world = new World()
+    const seeds = [HERE, ELSEWHERE, world.start('seed').address]
+    const first = world.start('x', { address: HERE, incarnation: 1000, seeds })
+    world.run(apartMs)
+    const second = world.start('x', { address: ELSEWHERE, incarnation: 1001, seeds })
+    while (!second.story.includes('conflict x')) world.run(0.5)
+    world.crash(second)
+    world.run(5000)
+    expect([first.story.includes('conflict x'), first.engine.join.isSettled]).toEqual([false, true])
+  })
 
   it('leaves without a word while that is asked: its good-bye would be about the one that is there', () => {
     const { world, seed, older, newcomer } = meeting()
@@ -95,25 +88,13 @@ describe('N4 A newcomer', () => {
     const late = world.start('x', { address: ELSEWHERE, incarnation: 5000, seeds: [seed.address] })
     for (const state of ['alive', 'suspect', 'failed', 'left'] as const) {
       const metadata = state === 'failed' || state === 'left' ? undefined : older.engine.self.metadata
-      const about = {
-        claim: { ...older.engine.self, state, metadata },
-        accuser: state === 'suspect' ? 'seed' : undefined,
-        refused: false,
-      }
-      world.carry(
-        seed.address,
-        ELSEWHERE,
-        CODEC.encode({ sender: seed.engine.self, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(about)] }),
-      )
+      const about = { claim: { ...older.engine.self, state, metadata }, accuser: state === 'suspect' ? 'seed' : undefined, refused: false }
+      world.carry(seed.address, ELSEWHERE, CODEC.encode({ sender: seed.engine.self, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(about)] }))
     }
     world.loses = ({ packet: { message } }) => message.kind === 'page'
     const before = world.sent.length
     world.run(500)
-    const told = world.sent
-      .slice(before)
-      .filter(
-        ({ from, packet: { updates } }) => from === late.address && updates.some(({ claim: { name } }) => name === 'x'),
-      )
+    const told = world.sent.slice(before).filter(({ from, packet: { updates } }) => from === late.address && updates.some(({ claim: { name } }) => name === 'x'))
     expect(told).toEqual([])
     world.loses = () => false
     world.run(5000)
@@ -176,8 +157,7 @@ function reunion(): Meeting & { readonly younger: Process } {
   const met = meeting()
   const { world, seed, older } = met
   const island = world.start('island')
-  world.loses = ({ from, to }) =>
-    [from, to].filter(({ port }) => port === 60 || port === island.address.port).length === 1
+  world.loses = ({ from, to }) => [from, to].filter(({ port }) => port === 60 || port === island.address.port).length === 1
   const younger = world.start('x', { address: ELSEWHERE, incarnation: 5000, seeds: [island.address] })
   world.run(5000)
   expect([younger.engine.join.isSettled, older.engine.join.isSettled]).toEqual([true, true])
@@ -209,26 +189,19 @@ describe('N10 Once one of two processes has taken the name from the other', () =
     for (let accusations = 1; accusations <= 5; accusations++) {
       const { self } = younger.engine
       const about = { claim: { ...self, state: 'suspect' as const }, accuser: 'seed', refused: false }
-      world.carry(
-        seed.address,
-        ELSEWHERE,
-        CODEC.encode({ sender: seed.engine.self, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(about)] }),
-      )
+      world.carry(seed.address, ELSEWHERE, CODEC.encode({ sender: seed.engine.self, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(about)] }))
       world.run(1000)
       expect(younger.engine.self.incarnation).toBe(self.incarnation + 1)
     }
     expect(seed.storyOf('x').slice(told)).toEqual([])
-    expect(seed.log.findLast(({ event }) => event.type === 'join')?.event).toMatchObject({
-      claim: { instance: older.engine.self.instance },
-    })
+    expect(seed.log.findLast(({ event }) => event.type === 'join')?.event).toMatchObject({ claim: { instance: older.engine.self.instance } })
   })
 
   it('it keeps the name, though both tell new metadata each second', () => {
     const { world, seed, older, younger } = reunion()
     const told = seed.storyOf('x').length
     for (let seconds = 1; seconds <= 300; seconds++) {
-      for (const process of [younger, older])
-        process.input((engine) => engine.setMetadata(Uint8Array.of(seconds % 100), at(world.nowMs)))
+      for (const process of [younger, older]) process.input((engine) => engine.setMetadata(Uint8Array.of(seconds % 100), at(world.nowMs)))
       world.run(1000)
     }
     expect(new Set(seed.storyOf('x').slice(told))).toEqual(new Set(['update x']))

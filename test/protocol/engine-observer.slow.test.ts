@@ -41,11 +41,7 @@ describe('R7 An observer', () => {
   })
 
   it('sees who comes, changes, leaves and fails, each under its reason', () => {
-    const {
-      world,
-      members: [a, b, c],
-      observer,
-    } = watch()
+    const { world, members: [a, b, c], observer } = watch()
     world.start('d', { settings: FULL, seeds: [(a as Process).address] })
     ;(b as Process).input((engine) => engine.setMetadata(Uint8Array.of(7), at(world.nowMs)))
     world.run(10_000)
@@ -64,9 +60,7 @@ describe('R7 An observer', () => {
     const before = stories(watched)
     world.loses = ({ from, to }) => [from, to].some(({ host }) => host === '10.9.9.9')
     world.run(120_000)
-    expect(['a', 'b', 'c'].map((name) => observer.storyOf(name).at(-1))).toEqual(
-      ['a', 'b', 'c'].map((name) => `leave ${name} (failed)`),
-    )
+    expect(['a', 'b', 'c'].map((name) => observer.storyOf(name).at(-1))).toEqual(['a', 'b', 'c'].map((name) => `leave ${name} (failed)`))
     world.loses = () => false
     world.run(60_000)
     expect(['a', 'b', 'c'].map((name) => observer.storyOf(name).at(-1))).toEqual(['join a', 'join b', 'join c'])
@@ -89,22 +83,12 @@ describe('R7 An observer', () => {
   })
 
   it('does not introduce itself to a removed member that reports it as failed', () => {
-    const {
-      world,
-      members: [a],
-      observer,
-    } = watch()
+    const { world, members: [a], observer } = watch()
     world.loses = ({ from, to }) => [from, to].some(({ host }) => host === '10.9.9.9')
     world.run(120_000)
-    const removal = {
-      claim: { ...observer.engine.self, state: 'failed', metadata: undefined },
-      accuser: undefined,
-      refused: false,
-    }
+    const removal = { claim: { ...observer.engine.self, state: 'failed', metadata: undefined }, accuser: undefined, refused: false }
     const report = packet(a.engine.self, { kind: 'gossip' }, removal)
-    expect(() =>
-      observer.input((engine) => engine.receive(report, a.address, sizeOf(report), at(world.nowMs))),
-    ).not.toThrow()
+    expect(() => observer.input((engine) => engine.receive(report, a.address, sizeOf(report), at(world.nowMs)))).not.toThrow()
   })
 
   it('has nothing to say when it goes, and nobody to tell of its metadata', () => {

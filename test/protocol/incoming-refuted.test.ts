@@ -9,8 +9,7 @@ const PEERS = Array.from({ length: 40 }, (_, number) => `p${number}`)
 /** The gossip that went to one address. */
 function gossipTo(member: Member, to = addressOf('p7')): readonly { readonly atMs: number; readonly says: string }[] {
   const says = (said: Said): readonly string[] => readUpdates(said.packet.updates).map((each) => words(each.claim))
-  return member.sent
-    .filter((said) => sameAddress(said.to, to) && said.packet.message.kind === 'gossip')
+  return member.sent.filter((said) => sameAddress(said.to, to) && said.packet.message.kind === 'gossip')
     .map((said) => ({ atMs: said.atMs, says: says(said).join(', ') }))
 }
 
@@ -41,10 +40,7 @@ describe('C3 An accuser of a member', () => {
     const member = new Member(FULL, ...PEERS)
     member.hear(packet(claim('z', { life: 9 }), GOSSIP, accusation('failed', 4)), STRANGE)
     member.run(500)
-    expect([member.engine.self.incarnation, gossipTo(member, STRANGE).map(({ says }) => says)]).toEqual([
-      5,
-      ['a alive 5'],
-    ])
+    expect([member.engine.self.incarnation, gossipTo(member, STRANGE).map(({ says }) => says)]).toEqual([5, ['a alive 5']])
   })
 
   it('is answered for that alone: a sender that did not accuse is not', () => {

@@ -5,21 +5,7 @@ import type { Transmit } from '../../src/protocol/outbox.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import type { Address, Instant, Message, Packet, Sequence, Update } from '../../src/protocol/types.ts'
 import { HmacCookies } from '../../src/wire/cookies.ts'
-import {
-  addressOf,
-  at,
-  claim,
-  CODEC,
-  eventWords,
-  NO_DIGEST,
-  ofKind,
-  packet,
-  randomnessFrom,
-  readUpdates,
-  sizeOf,
-  update,
-  withoutHistory,
-} from './support.ts'
+import { addressOf, at, claim, CODEC, eventWords, NO_DIGEST, ofKind, packet, randomnessFrom, readUpdates, sizeOf, update, withoutHistory } from './support.ts'
 
 export const GOSSIP: Message = { kind: 'gossip' }
 
@@ -45,17 +31,7 @@ export class Member {
   constructor(settings: Settings, ...peers: readonly string[]) {
     const cookies = new HmacCookies({ secret: new Uint8Array(16) })
     const self = claim('a', { life: 0xa, incarnation: 5 })
-    this.engine = new Engine({
-      layers: LAYERS,
-      settings,
-      self,
-      codec: CODEC,
-      cookies,
-      randomness: randomnessFrom(1),
-      observes: false,
-      now: at(0),
-      wallClock: () => this.wallClockMs ?? this.nowMs,
-    })
+    this.engine = new Engine({ layers: LAYERS, settings, self, codec: CODEC, cookies, randomness: randomnessFrom(1), observes: false, now: at(0), wallClock: () => this.wallClockMs ?? this.nowMs })
     this.engine.start(at(0), { hasSeeds: false })
     this.#settle()
     for (const name of peers) this.answering.add(name)
@@ -115,11 +91,8 @@ export class Member {
   }
 
   pingsTo(name: string): readonly { readonly atMs: number; readonly sequence: Sequence }[] {
-    return this.sent.flatMap((said) =>
-      ofKind([said], 'ping')
-        .filter(({ message }) => message.target === name)
-        .map(({ message }) => ({ atMs: said.atMs, sequence: message.sequence })),
-    )
+    return this.sent.flatMap((said) => ofKind([said], 'ping').filter(({ message }) => message.target === name)
+      .map(({ message }) => ({ atMs: said.atMs, sequence: message.sequence })))
   }
 
   ack(name: string, asked: Sequence): void {
@@ -131,10 +104,8 @@ export class Member {
     const sent = this.engine.takeTransmits()
     for (const transmit of sent) this.sent.push({ ...transmit, atMs: now })
     // Its peers answer, but never ask.
-    for (const event of withoutHistory(this.engine.takeEvents()))
-      if (event.type !== 'unreached') this.log.push({ atMs: now, words: eventWords(event) })
+    for (const event of withoutHistory(this.engine.takeEvents())) if (event.type !== 'unreached') this.log.push({ atMs: now, words: eventWords(event) })
     this.#wakesAt = this.engine.wakesAt(now)
-    for (const { message } of ofKind(sent, 'ping'))
-      if (this.answering.has(message.target)) this.ack(message.target, message.sequence)
+    for (const { message } of ofKind(sent, 'ping')) if (this.answering.has(message.target)) this.ack(message.target, message.sequence)
   }
 }

@@ -3,34 +3,15 @@ import type { Entry } from '../../src/protocol/members/table.ts'
 import type { Transmit } from '../../src/protocol/outbox.ts'
 import type { Message } from '../../src/protocol/types.ts'
 import { PLAIN_LIMIT } from '../../src/wire/limits.ts'
-import {
-  addressOf,
-  at,
-  CODEC,
-  instance,
-  NO_DIGEST,
-  readUpdates,
-  sequence,
-  type Tables,
-  tables,
-  update,
-  words,
-} from './support.ts'
+import { addressOf, at, CODEC, instance, NO_DIGEST, readUpdates, sequence, type Tables, tables, update, words } from './support.ts'
 
 const TO = addressOf('b')
-const PING: Message = {
-  kind: 'ping',
-  sequence: sequence(1),
-  target: 'b',
-  targetInstance: instance(1),
-  digest: NO_DIGEST,
-}
+const PING: Message = { kind: 'ping', sequence: sequence(1), target: 'b', targetInstance: instance(1), digest: NO_DIGEST }
 
 /** A table with news about this many members, each of some hundred bytes. */
 function withNews(count: number): Tables {
   const rig = tables()
-  for (let number = 0; number < count; number++)
-    rig.memberRules.take(update(`n${number}`, { metadata: new Uint8Array(200) }), at(0), true)
+  for (let number = 0; number < count; number++) rig.memberRules.take(update(`n${number}`, { metadata: new Uint8Array(200) }), at(0), true)
   return rig
 }
 
@@ -112,8 +93,7 @@ describe('S4 A packet about an accused member', () => {
 })
 
 describe('What is held of some names', () => {
-  const told = (rig: Tables, packets: number): number =>
-    rig.writer.entries(TO, { kind: 'gossip' }, rig.members.peers, packets)
+  const told = (rig: Tables, packets: number): number => rig.writer.entries(TO, { kind: 'gossip' }, rig.members.peers, packets)
 
   it('goes out in as few packets as it takes, in order, each name once', () => {
     const rig = withNews(12)

@@ -39,9 +39,7 @@ describe('D4 A process that ends without leaving', () => {
     world.run(1000)
     const before = world.sent.length
     world.run(60_000)
-    const asked = world.sent
-      .slice(before)
-      .filter(({ packet: { message } }) => message.kind === 'ping' && message.target === 'a')
+    const asked = world.sent.slice(before).filter(({ packet: { message } }) => message.kind === 'ping' && message.target === 'a')
     expect(asked).toEqual([])
     for (const other of others) expect(other.storyOf('a')).toEqual(['join a', 'leave a (failed)'])
   })
@@ -101,44 +99,13 @@ describe('D5 A process that goes on after all', () => {
   it('is so too if another made it up, and told a single member', () => {
     const { world, a, others } = eight()
     const { name, instance, incarnation, address } = a.engine.self
-    const forged = {
-      ...update(name),
-      claim: {
-        ...claim(name),
-        instance,
-        incarnation,
-        address,
-        state: 'left',
-        metadata: undefined,
-        tail: ENDED_TAIL,
-      } as const,
-    }
-    others[0]?.input((engine) =>
-      engine.receive(
-        packet(claim('stranger'), { kind: 'gossip' }, forged),
-        claim('stranger').address,
-        100,
-        world.nowMs as never,
-      ),
-    )
+    const forged = { ...update(name), claim: { ...claim(name), instance, incarnation, address, state: 'left', metadata: undefined, tail: ENDED_TAIL } as const }
+    others[0]?.input((engine) => engine.receive(packet(claim('stranger'), { kind: 'gossip' }, forged), claim('stranger').address, 100, world.nowMs as never))
     world.run(100)
-    for (const other of others)
-      expect(
-        other
-          .storyOf('a')
-          .filter((event) => event !== 'leave a (failed)')
-          .at(-1),
-      ).toBe('join a')
+    for (const other of others) expect(other.storyOf('a').filter((event) => event !== 'leave a (failed)').at(-1)).toBe('join a')
     expect(others.every(({ engine }) => engine.condition.members.alive === 8)).toBe(true)
     const heldBefore = a.engine.self.incarnation
-    others[0]?.input((engine) =>
-      engine.receive(
-        packet(claim('stranger'), { kind: 'gossip' }, forged),
-        claim('stranger').address,
-        100,
-        world.nowMs as never,
-      ),
-    )
+    others[0]?.input((engine) => engine.receive(packet(claim('stranger'), { kind: 'gossip' }, forged), claim('stranger').address, 100, world.nowMs as never))
     world.run(100)
     expect(a.engine.self.incarnation, 'the same, replayed, is stale').toBe(heldBefore)
   })
@@ -151,12 +118,7 @@ describe('D5 A process that goes on after all', () => {
     exit(world, a)
     const before = world.sent.length
     world.run(1000)
-    const told = world.sent
-      .slice(before)
-      .filter(
-        ({ to, packet: { message } }) =>
-          to.host === a.address.host && to.port === a.address.port && message.kind === 'gossip',
-      )
+    const told = world.sent.slice(before).filter(({ to, packet: { message } }) => to.host === a.address.host && to.port === a.address.port && message.kind === 'gossip')
     expect(told.length).toBeGreaterThan(0)
     // Each peer draws by itself, so the number is binomial.
     expect(told.length).toBeLessThanOrEqual(3 * FULL.rules.witnesses)
@@ -167,16 +129,8 @@ describe('A claim that a process ended', () => {
   it('is a good-bye whose tail begins with 1, whatever newer versions append', () => {
     const left = (tail: Uint8Array | undefined): boolean => saysEnded({ ...claim('b', { state: 'left' }), tail })
     expect([ENDED_TAIL, exitTail(0x82), Uint8Array.of(0x93, 1, 0xc0, 2)].map(left)).toEqual([true, true, true])
-    expect(
-      [
-        undefined,
-        Uint8Array.of(0x90),
-        Uint8Array.of(0x90, 1),
-        Uint8Array.of(0x91, 2),
-        Uint8Array.of(0xa1, 1),
-        new Uint8Array(0),
-      ].map(left),
-    ).toEqual([false, false, false, false, false, false])
+    expect([undefined, Uint8Array.of(0x90), Uint8Array.of(0x90, 1), Uint8Array.of(0x91, 2), Uint8Array.of(0xa1, 1), new Uint8Array(0)].map(left))
+      .toEqual([false, false, false, false, false, false])
     expect(saysEnded({ ...claim('b'), tail: ENDED_TAIL })).toBe(false)
   })
 })

@@ -1,39 +1,14 @@
 import { expect, it } from 'vitest'
 import type { Address, Message } from '../../src/protocol/types.ts'
 import { Member } from './member.ts'
-import {
-  addressOf,
-  claim,
-  CODEC,
-  instance,
-  LAN,
-  NO_DIGEST,
-  ofKind,
-  packet,
-  sequence,
-  STRANGE,
-  update,
-} from './support.ts'
+import { addressOf, claim, CODEC, instance, LAN, NO_DIGEST, ofKind, packet, sequence, STRANGE, update } from './support.ts'
 import { World } from './world.ts'
 
 /** What the ack to a ping of `name` from there says of where that is. */
 function seenBy(a: Member, name: string, from: Address): Pick<Extract<Message, { kind: 'ack' }>, 'seen' | 'unreached'> {
   const already = a.sent.length
-  a.hear(
-    packet(claim(name), {
-      kind: 'ping',
-      sequence: sequence(1),
-      target: 'a',
-      targetInstance: instance(0xa),
-      digest: NO_DIGEST,
-    }),
-    from,
-  )
-  const [
-    {
-      message: { seen, unreached },
-    },
-  ] = ofKind(a.sent.slice(already), 'ack') as [ReturnType<typeof ofKind<'ack'>>[number]]
+  a.hear(packet(claim(name), { kind: 'ping', sequence: sequence(1), target: 'a', targetInstance: instance(0xa), digest: NO_DIGEST }), from)
+  const [{ message: { seen, unreached } }] = ofKind(a.sent.slice(already), 'ack') as [ReturnType<typeof ofKind<'ack'>>[number]]
   return { seen, unreached }
 }
 

@@ -20,21 +20,8 @@ import { hashText } from '../../src/protocol/tools/hash.ts'
 import type { Random, Randomness, RandomPurpose } from '../../src/protocol/tools/random.ts'
 import { addressText } from '../../src/protocol/types.ts'
 import type {
-  Address,
-  Claim,
-  ClaimState,
-  Digest,
-  Incarnation,
-  Instance,
-  Instant,
-  Life,
-  Message,
-  MessageKind,
-  Nonce,
-  OutgoingPacket,
-  Packet,
-  Sequence,
-  Update,
+  Address, Claim, ClaimState, Digest, Incarnation, Instance, Instant, Life, Message, MessageKind, Nonce, OutgoingPacket, Packet,
+  Sequence, Update,
 } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 
@@ -45,20 +32,7 @@ import { WireCodec } from '../../src/wire/codec.ts'
 export const LAN: Settings = {
   ...profileSettings('lan'),
   suspicionFactor: 4,
-  rules: {
-    ...ALL_RULES,
-    suspicionsShrink: false,
-    localHealthMax: 0,
-    nacks: false,
-    witnesses: 0,
-    lastQuestion: false,
-    asksTheGone: false,
-    stallGuard: false,
-    earlyHelp: false,
-    refusals: false,
-    ring: false,
-    asksMore: false,
-  },
+  rules: { ...ALL_RULES, suspicionsShrink: false, localHealthMax: 0, nacks: false, witnesses: 0, lastQuestion: false, asksTheGone: false, stallGuard: false, earlyHelp: false, refusals: false, ring: false, asksMore: false },
 }
 
 /** As members run. */
@@ -256,14 +230,7 @@ export interface Tables {
   know(...names: readonly string[]): readonly Entry[]
 }
 
-export function tables(
-  options: {
-    readonly settings?: Settings
-    readonly self?: Claim
-    readonly announced?: boolean
-    readonly observes?: boolean
-  } = {},
-): Tables {
+export function tables(options: { readonly settings?: Settings; readonly self?: Claim; readonly announced?: boolean; readonly observes?: boolean } = {}): Tables {
   const { settings = LAN, self = claim('a', { life: 0xa }), announced = true, observes = false } = options
   const now = at(0)
   const members = new MemberTable(self.name, now, (name) => queue.remove(name))
@@ -280,27 +247,7 @@ export function tables(
   const budget = new Budget(settings, now)
   const introductions = { isActive: false }
   const heal = { onReturn() {} }
-  const memberRules = new MemberRules(
-    {
-      roster,
-      settings,
-      health,
-      members,
-      rotation,
-      suspicions,
-      heal,
-      budget,
-      queue,
-      outbox,
-      counters,
-      observes,
-      reach: new Reach(settings),
-      absences: { suspendBeforeRemovalMs: () => 0 },
-      newInstance: () => instance(0xfeed),
-    },
-    self,
-    now,
-  )
+  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, heal, budget, queue, outbox, counters, observes, reach: new Reach(settings), absences: { suspendBeforeRemovalMs: () => 0 }, newInstance: () => instance(0xfeed) }, self, now)
   const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const gossip = new Gossip({ budget, settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))
@@ -308,24 +255,8 @@ export function tables(
   queue.remove(self.name)
   outbox.takeEvents()
   return {
-    settings,
-    health,
-    members,
-    rotation,
-    suspicions,
-    introductions,
-    heal,
-    queue,
-    outbox,
-    counters,
-    roster,
-    memberRules,
-    writer,
-    gossip,
-    sequences,
-    enough,
-    budget,
-    replyTimes: new ReplyTimes({ settings, members, budget }),
+    settings, health, members, rotation, suspicions, introductions, heal, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
+    budget, replyTimes: new ReplyTimes({ settings, members, budget }),
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),
     queued: () => readUpdates(queue.take(1200, Infinity, now)),

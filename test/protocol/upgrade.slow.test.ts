@@ -52,18 +52,12 @@ describe('Members of two minor versions', () => {
   })
 
   it('pass on what the newer one adds to its claims, as it came', () => {
-    const {
-      world,
-      old: [, second],
-      fresh: [first],
-    } = mixed()
+    const { world, old: [, second], fresh: [first] } = mixed()
     ;(first as Process).input((engine) => engine.setMetadata(Uint8Array.of(9), at(world.nowMs)))
     world.run(1000)
     // A member that hears of it from one of this version alone.
     const late = world.start('late', { settings: FULL, seeds: [(second as Process).address] })
-    world.loses = ({ from, to }) =>
-      [from, to].some(({ port }) => port === addressOf('new-1').port) &&
-      [from, to].some(({ port }) => port === late.address.port)
+    world.loses = ({ from, to }) => [from, to].some(({ port }) => port === addressOf('new-1').port) && [from, to].some(({ port }) => port === late.address.port)
     world.run(5000)
     const joined = late.log.find(({ event }) => event.type === 'join' && event.claim.name === 'new-1')
     expect(joined?.event).toMatchObject({ claim: { metadata: Uint8Array.of(9), tail: TAIL } })
@@ -86,9 +80,7 @@ describe('Members of two minor versions', () => {
   })
 
   it('drop a kind of message that they do not know, and count it as that', () => {
-    const {
-      fresh: [first],
-    } = mixed()
+    const { fresh: [first] } = mixed()
     const self = (first as Process).engine.self
     const known = newer(CODEC.encode({ sender: self, message: { kind: 'gossip' }, updates: [] }))
     expect(CODEC.decode(known).ok).toBe(true)

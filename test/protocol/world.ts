@@ -5,17 +5,7 @@ import type { EngineEvent } from '../../src/protocol/outbox.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { type Address, addressText, type Packet } from '../../src/protocol/types.ts'
 import { HmacCookies } from '../../src/wire/cookies.ts'
-import {
-  addressOf,
-  at,
-  claim,
-  type ClaimParts,
-  CODEC,
-  eventWords,
-  LAN,
-  randomnessFrom,
-  withoutHistory,
-} from './support.ts'
+import { addressOf, at, claim, type ClaimParts, CODEC, eventWords, LAN, randomnessFrom, withoutHistory } from './support.ts'
 
 const LATENCY_MS = 1
 
@@ -52,14 +42,7 @@ export class Process {
   paused = false
   wakesAt = 0
 
-  constructor(
-    world: World,
-    engine: Engine,
-    address: Address,
-    from: Address,
-    seeds: readonly Address[],
-    rewrites: (bytes: Uint8Array) => Uint8Array,
-  ) {
+  constructor(world: World, engine: Engine, address: Address, from: Address, seeds: readonly Address[], rewrites: (bytes: Uint8Array) => Uint8Array) {
     this.#world = world
     this.#seeds = seeds
     this.engine = engine
@@ -70,15 +53,12 @@ export class Process {
 
   /** What users notice of it, in few words. */
   get story(): readonly string[] {
-    return this.log
-      .filter(({ event: { type } }) => type !== 'seek-seeds' && type !== 'told')
-      .map(({ event }) => eventWords(event))
+    return this.log.filter(({ event: { type } }) => type !== 'seek-seeds' && type !== 'told').map(({ event }) => eventWords(event))
   }
 
   /** The story of one name. */
   storyOf(name: string): readonly string[] {
-    const about = (event: EngineEvent): boolean =>
-      'claim' in event && event.claim.name === name && event.type !== 'self'
+    const about = (event: EngineEvent): boolean => 'claim' in event && event.claim.name === name && event.type !== 'self'
     return this.log.filter(({ event }) => about(event)).map(({ event }) => eventWords(event))
   }
 
@@ -86,8 +66,7 @@ export class Process {
   input(change: (engine: Engine) => void): void {
     change(this.engine)
     const now = at(this.#world.nowMs)
-    for (const { to, packet } of this.engine.takeTransmits())
-      this.#world.carry(this.#from, to, this.#rewrites(CODEC.encode(packet)))
+    for (const { to, packet } of this.engine.takeTransmits()) this.#world.carry(this.#from, to, this.#rewrites(CODEC.encode(packet)))
     for (const event of withoutHistory(this.engine.takeEvents())) {
       this.log.push({ atMs: now, event })
       if (event.type === 'seek-seeds') this.input((engine) => engine.greet(this.#seeds, true, now))
@@ -124,31 +103,15 @@ export class World {
     const number = ++this.#started
     const self = { ...claim(name, { life: 0x100 + number, incarnation: 1000 + number, ...options }), tail }
     const cookies = new HmacCookies({ secret: new Uint8Array(16).fill(number) })
-    const engine = new Engine({
-      layers: LAYERS,
-      settings,
-      self,
-      codec: CODEC,
-      cookies,
-      randomness: randomnessFrom(number),
-      observes,
-      now: at(this.nowMs),
-    })
+    const engine = new Engine({ layers: LAYERS, settings, self, codec: CODEC, cookies, randomness: randomnessFrom(number), observes, now: at(this.nowMs) })
     const process = new Process(this, engine, self.address, options.from ?? self.address, seeds, rewrites)
-    for (const address of [self.address, options.from ?? self.address])
-      this.#processes.set(addressText(address), process)
+    for (const address of [self.address, options.from ?? self.address]) this.#processes.set(addressText(address), process)
     process.input((started) => started.start(at(this.nowMs), { hasSeeds: seeds.length > 0 }))
     return process
   }
 
   /** Several processes of these names; the first is the seed of the others. Run until all know all. */
-  cluster({
-    names,
-    settings = LAN,
-  }: {
-    readonly names: readonly [string, ...string[]]
-    readonly settings?: Settings | undefined
-  }): readonly Process[] {
+  cluster({ names, settings = LAN }: { readonly names: readonly [string, ...string[]]; readonly settings?: Settings | undefined }): readonly Process[] {
     const seeds = [addressOf(names[0])]
     const started = names.map((name, index) => this.start(name, { settings, seeds: index === 0 ? [] : seeds }))
     this.run(3000)
@@ -194,9 +157,7 @@ export class World {
     const due = this.#underWay.filter((sent) => sent.atMs + LATENCY_MS <= this.nowMs && this.#isRead(sent))
     this.#underWay = this.#underWay.filter((sent) => !due.includes(sent))
     for (const { from, to, bytes, packet } of due) {
-      this.#processes
-        .get(addressText(to))
-        ?.input((engine) => engine.receive(packet, from, bytes.length, at(this.nowMs)))
+      this.#processes.get(addressText(to))?.input((engine) => engine.receive(packet, from, bytes.length, at(this.nowMs)))
     }
   }
 }

@@ -34,52 +34,35 @@ export function blocksIn(markdown: string): readonly Block[] {
   })
 }
 
-const examples = repositoryFiles()
-  .filter((path) => /^examples\/.*\.(?:ts|[cm]js)$/.test(path))
-  .map((path) => {
-    const text = read(path)
-    const regions = [...text.matchAll(/^\/\/ #region .*\n([^]*?)\n\/\/ #endregion$/gm)].map(
-      (match) => match[1] as string,
-    )
-    // Examples in JavaScript are not built. Those that need other packages are run by test/adapters.
-    return {
-      built: path.endsWith('js') ? path : `dist/${path.replace(/ts$/, 'js')}`,
-      quotable: [text.trimEnd(), ...regions],
-    }
-  })
+const examples = repositoryFiles().filter((path) => /^examples\/.*\.(?:ts|[cm]js)$/.test(path)).map((path) => {
+  const text = read(path)
+  const regions = [...text.matchAll(/^\/\/ #region .*\n([^]*?)\n\/\/ #endregion$/gm)].map((match) => match[1] as string)
+  // Examples in JavaScript are not built. Those that need other packages are run by test/adapters.
+  return { built: path.endsWith('js') ? path : `dist/${path.replace(/ts$/, 'js')}`, quotable: [text.trimEnd(), ...regions] }
+})
 
 /** The built program that a block shows or starts, with its arguments; undefined if it is none of this repository. */
 export function commandOf({ language, text }: Block): readonly string[] | undefined {
-  if (language === 'sh')
-    return /^npx rollcall-sim .*$/.test(text) ? ['dist/sim/cli/main.js', ...text.split(' ').slice(2)] : undefined
+  if (language === 'sh') return /^npx rollcall-sim .*$/.test(text) ? ['dist/sim/cli/main.js', ...text.split(' ').slice(2)] : undefined
   const example = examples.find(({ quotable }) => quotable.includes(text))
   return example === undefined ? undefined : [example.built]
 }
 
 /** What differs from run to run: free ports, and how long it took. */
 export function steady(text: string): string {
-  return text
-    .trimEnd()
-    .replaceAll(/127\.0\.0\.1:\d+/g, '127.0.0.1:port')
-    .replaceAll(/(?<= in )[\d.]+ (?:ms|s|min)(?=\.$)/gm, 'a moment')
+  return text.trimEnd().replaceAll(/127\.0\.0\.1:\d+/g, '127.0.0.1:port').replaceAll(/(?<= in )[\d.]+ (?:ms|s|min)(?=\.$)/gm, 'a moment')
 }
 
 /** The README with what its programs print now; where that is the same, not even a port changes. */
 export async function withOutputs(markdown: string): Promise<string> {
   const blocks = blocksIn(markdown)
-  const outputs = await Promise.all(
-    blocks.map(async (block, index) => {
-      const [shown, command] = [blocks[index + 1], commandOf(block)]
-      if (shown?.language !== 'text' || command === undefined) return undefined
-      const flags = block.text.includes("from 'node:test'") ? REPORT_TO_STDERR : []
-      const { stdout } = await promisify(execFile)(process.execPath, [...flags, ...command], {
-        cwd: ROOT,
-        timeout: LONGEST_MS,
-        killSignal: 'SIGKILL',
-      })
-      return steady(stdout) === steady(shown.text) ? undefined : { ...shown, printed: stdout.trimEnd() }
-    }),
-  )
+  const outputs = await Promise.all(blocks.map(async (block, index) => {
+    const [shown, command] = [blocks[index + 1], commandOf(block)]
+    if (shown?.language !== 'text' || command === undefined) return undefined
+    const flags = block.text.includes("from 'node:test'") ? REPORT_TO_STDERR : []
+    const { stdout } = await promisify(execFile)(process.execPath, [...flags, ...command], { cwd: ROOT, timeout: LONGEST_MS, killSignal: 'SIGKILL' })
+    return steady(stdout) === steady(shown.text) ? undefined : { ...shown, printed: stdout.trimEnd() }
+  }))
   return outputs.reduceRight((text, output) => {
     return output === undefined ? text : `${text.slice(0, output.from)}${output.printed}\n${text.slice(output.to)}`
   }, markdown)
@@ -92,10 +75,7 @@ export class Terminal implements AsyncDisposable {
   readonly #ended: Promise<unknown>
 
   constructor(program: string, words: readonly string[], env: Readonly<Record<string, string>> = {}) {
-    this.#process = spawn(process.execPath, [program, ...words], {
-      env: { ...process.env, ...env },
-      timeout: LONGEST_MS,
-    })
+    this.#process = spawn(process.execPath, [program, ...words], { env: { ...process.env, ...env }, timeout: LONGEST_MS })
     this.#ended = once(this.#process, 'close')
     this.#process.stdout?.on('data', (part: Buffer) => (this.output += part.toString()))
   }
@@ -103,8 +83,7 @@ export class Terminal implements AsyncDisposable {
   async hasPrinted(what: string | RegExp): Promise<void> {
     while (this.output.search(what) === -1) {
       const more = once(this.#process.stdout as NodeJS.ReadableStream, 'data').then(() => true)
-      if (!(await Promise.race([more, this.#ended.then(() => false)])))
-        throw new Error(`it ended and did not print ${what}:\n${this.output}`)
+      if (!(await Promise.race([more, this.#ended.then(() => false)]))) throw new Error(`it ended and did not print ${what}:\n${this.output}`)
     }
   }
 
@@ -126,26 +105,17 @@ export class Terminal implements AsyncDisposable {
 
 /** Runs `member` in two terminals with the words that the front page shows, and expects what it shows them to print. */
 export async function expectTwoTerminals(readme: string, member: string): Promise<void> {
-  const [first = [], second = []] = [...readme.matchAll(/^node member\.mjs (.*?) +#/gm)].map((match) =>
-    (match[1] as string).split(' '),
-  )
-  const shown =
-    /^first terminal +second terminal\n([^]*?)\n```/m
-      .exec(readme)?.[1]
-      ?.split('\n')
-      .map((line) => line.split(/ {2,}/)) ?? []
+  const [first = [], second = []] = [...readme.matchAll(/^node member\.mjs (.*?) +#/gm)].map((match) => (match[1] as string).split(' '))
+  const shown = /^first terminal +second terminal\n([^]*?)\n```/m.exec(readme)?.[1]?.split('\n').map((line) => line.split(/ {2,}/)) ?? []
   const ports = new Map(await Promise.all(['7001', '7002'].map(async (port) => [port, `${await freePort()}`] as const)))
-  const onFreePorts = (words: readonly string[]): readonly string[] =>
-    words.map((word) => word.replace(/\d{4}$/, (port) => ports.get(port) ?? port))
+  const onFreePorts = (words: readonly string[]): readonly string[] => words.map((word) => word.replace(/\d{4}$/, (port) => ports.get(port) ?? port))
   await using one = new Terminal(member, onFreePorts(first))
   await one.hasPrinted('api-1 is running')
   await using other = new Terminal(member, onFreePorts(second))
   await Promise.all([one.hasPrinted('join api-2'), other.hasPrinted('api-2 is running')])
   await other.end('SIGINT')
   await one.hasPrinted('leave api-2 left')
-  expect([one.output, `${other.output}^C\n`]).toEqual(
-    [0, 1].map((column) => `${shown.map((line) => line[column]).join('\n')}\n`),
-  )
+  expect([one.output, `${other.output}^C\n`]).toEqual([0, 1].map((column) => `${shown.map((line) => line[column]).join('\n')}\n`))
 }
 
 /** Below the ephemeral ports, of which the system may give any to another socket before the program has bound it. */

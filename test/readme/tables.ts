@@ -24,17 +24,12 @@ import { blocksIn } from './programs.ts'
 /** For each row: the name in its first cell, then the values that its other cells must contain, in order. */
 type Rows = readonly (readonly string[])[]
 
-const sources = repositoryFiles()
-  .filter((path) => /^(?:src|sim)\/.*\.ts$/.test(path))
-  .map(read)
+const sources = repositoryFiles().filter((path) => /^(?:src|sim)\/.*\.ts$/.test(path)).map(read)
 
 /** The declaration of a type, which the pattern finds in one source. */
 function declaration(type: string, pattern: RegExp): string {
   const matches = sources.flatMap((source) => pattern.exec(source)?.[0] ?? [])
-  if (matches.length !== 1)
-    throw new Error(
-      `a table of the manual is checked against ${type}, and that is declared ${matches.length} times; see test/readme/tables.ts`,
-    )
+  if (matches.length !== 1) throw new Error(`a table of the manual is checked against ${type}, and that is declared ${matches.length} times; see test/readme/tables.ts`)
   return matches[0] as string
 }
 
@@ -45,11 +40,7 @@ function commentOn(type: string): string {
 
 /** The first paragraph of a comment as one line: what follows is for those who read the code. What it links to becomes code, and goes without the name of the type that the comment is in. */
 function plain(comment: string, type = ''): string {
-  return comment
-    .replace(/\n\s*\*\s*\n[^]*/, '')
-    .replaceAll(/\s*\n\s*\* ?/g, ' ')
-    .replaceAll(/\{@link ([\w.]+)\}/g, (_, to: string) => `\`${to.replace(`${type}.`, '')}\``)
-    .trim()
+  return comment.replace(/\n\s*\*\s*\n[^]*/, '').replaceAll(/\s*\n\s*\* ?/g, ' ').replaceAll(/\{@link ([\w.]+)\}/g, (_, to: string) => `\`${to.replace(`${type}.`, '')}\``).trim()
 }
 
 interface Part {
@@ -72,16 +63,9 @@ export function uncommentedIn(type: string): readonly string[] {
 
 /** What an interface or a class has, in its order, each with its comment; without the constructor, overloads that only type a bound method, and what is internal or deprecated. */
 function partsOf(type: string): readonly Part[] {
-  const parts = bodyOf(type).matchAll(
-    /^ {2}\/\*\*((?:(?!\*\/)[^])*)\*\/\s+(?:readonly |async )?(get )?(\w+\b(?! #)|\[[\w.]+\])(.*)/gm,
-  )
-  return [...parts]
-    .filter(([, comment = '']) => !/@internal|@deprecated/.test(comment))
-    .map(([, comment = '', getter, name = '', rest = '']) => ({
-      name,
-      parameters: getter === undefined ? parametersIn(rest) : '',
-      text: plain(comment, type),
-    }))
+  const parts = bodyOf(type).matchAll(/^ {2}\/\*\*((?:(?!\*\/)[^])*)\*\/\s+(?:readonly |async )?(get )?(\w+\b(?! #)|\[[\w.]+\])(.*)/gm)
+  return [...parts].filter(([, comment = '']) => !/@internal|@deprecated/.test(comment))
+    .map(([, comment = '', getter, name = '', rest = '']) => ({ name, parameters: getter === undefined ? parametersIn(rest) : '', text: plain(comment, type) }))
     .filter(({ name, parameters }) => name !== 'constructor' && !parameters.startsWith('(this,'))
 }
 
@@ -113,12 +97,10 @@ function calls(type: string): Rows {
 
 /** Options that are described in the comment on their type: a paragraph each, which begins with the name. */
 function described(type: string): readonly Part[] {
-  return commentOn(type)
-    .split(/\n \*\n/)
-    .flatMap((paragraph) => {
-      const [, name, text] = /^(?:\/\*\*\n)? \* `(\w+)` ([^]*?)(?:\n \*\/[^]*)?$/.exec(paragraph) ?? []
-      return name === undefined || text === undefined ? [] : [{ name, parameters: '', text: plain(text) }]
-    })
+  return commentOn(type).split(/\n \*\n/).flatMap((paragraph) => {
+    const [, name, text] = /^(?:\/\*\*\n)? \* `(\w+)` ([^]*?)(?:\n \*\/[^]*)?$/.exec(paragraph) ?? []
+    return name === undefined || text === undefined ? [] : [{ name, parameters: '', text: plain(text) }]
+  })
 }
 
 /** The codes of errors, and the like: a list or a table in the comment on their type. */
@@ -133,10 +115,7 @@ function constraints(): Rows {
   const inherited = drawn.map(([name = '']) => [name])
   const columns = [[...options('PropertyOptions'), ...inherited], drawn, arbitrary]
   const names = new Set([...drawn, ...arbitrary].map(([name = '']) => name))
-  return [...names].map((name) => [
-    name,
-    ...columns.flatMap((rows) => rows.find(([each]) => each === name)?.slice(1) ?? ['n/a']),
-  ])
+  return [...names].map((name) => [name, ...columns.flatMap((rows) => rows.find(([each]) => each === name)?.slice(1) ?? ['n/a'])])
 }
 
 /** A row for each member, and for an overload such as `on('leave', handler)` its event. */
@@ -146,13 +125,7 @@ function names(type: string): Rows {
 
 /** The cluster for which the manual shows bounds. */
 const SHOWN = { members: 50 }
-const MAIN_BOUNDS: readonly (keyof Bounds)[] = [
-  'detectionMeanMs',
-  'detectionMostMs',
-  'toleratedStallMs',
-  'convergenceMs',
-  'probePacketsPerSecond',
-]
+const MAIN_BOUNDS: readonly (keyof Bounds)[] = ['detectionMeanMs', 'detectionMostMs', 'toleratedStallMs', 'convergenceMs', 'probePacketsPerSecond']
 
 function rounded(value: number): string {
   return `${Math.round(value * 10) / 10}`
@@ -164,32 +137,18 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   options: () => [
     ...options('BaseOptions', 'KeyOptions', 'DiscoveryOptions'),
     ...described('ClusterOptions').map(optionRow),
-    ...partsOf('ProtocolOptions')
-      .filter(({ name }) => name === 'profile')
-      .map(optionRow),
+    ...partsOf('ProtocolOptions').filter(({ name }) => name === 'profile').map(optionRow),
   ],
   'call-options': () => {
-    const types = {
-      start: 'StartOptions',
-      waitFor: 'WaitOptions',
-      call: 'CallOptions',
-      ask: 'AskOptions',
-      askAll: 'AskAllOptions',
-      leave: 'LeaveOptions',
-    }
+    const types = { start: 'StartOptions', waitFor: 'WaitOptions', call: 'CallOptions', ask: 'AskOptions', askAll: 'AskAllOptions', leave: 'LeaveOptions' }
     return Object.entries(types).flatMap(([call, type]) => options(type).map((row) => [call, ...row]))
   },
   'settled-options': () => options('SettledOptions'),
   errors: () => codes('ErrorCode'),
-  'pool-stats': () =>
-    POOL_METRICS.flatMap(({ path, metric, label = '' }) => (metric === undefined ? [] : [[path, metric, label]])),
-  settings: () =>
-    partsOf('ProfileSettings').map(({ name }) => {
-      return [
-        name,
-        ...PROFILES.map((profile) => `${SETTING_RULES[name as keyof typeof SETTING_RULES].profiles[profile]}`),
-      ]
-    }),
+  'pool-stats': () => POOL_METRICS.flatMap(({ path, metric, label = '' }) => (metric === undefined ? [] : [[path, metric, label]])),
+  settings: () => partsOf('ProfileSettings').map(({ name }) => {
+    return [name, ...PROFILES.map((profile) => `${SETTING_RULES[name as keyof typeof SETTING_RULES].profiles[profile]}`)]
+  }),
   'main-bounds': () => {
     const computed = PROFILES.map((profile) => bounds({ ...SHOWN, profile }))
     return MAIN_BOUNDS.map((name) => [name, ...computed.map((each) => rounded(each[name]))])
@@ -203,10 +162,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   faults: () => FAULT_KINDS.map((kind) => [kind]),
   scenario: () => options('Scenario'),
   'play-options': () => options('PlayOptions'),
-  'property-options': () =>
-    options('ConditionOptions', 'PropertyOptions').filter(
-      ([name]) => !constraints().some(([constraint]) => constraint === name),
-    ),
+  'property-options': () => options('ConditionOptions', 'PropertyOptions').filter(([name]) => !constraints().some(([constraint]) => constraint === name)),
   'property-coverage': () => calls('PropertyCoverage'),
   'false-passes': () => Object.keys(RULES).map((name) => [name]),
   constraints,
@@ -217,13 +173,7 @@ function tablesIn(markdown: string): ReadonlyMap<string, Rows> {
   const tables = new Map<string, Rows>()
   for (const [, name = '', block = ''] of markdown.matchAll(/^<!-- table: ([\w-]+) -->\n([^]*?)<!-- end -->/gm)) {
     const lines = block.replaceAll(/^\|.*\n\|[-:| ]+$/gm, '').match(/^\|.*/gm) ?? []
-    const rows = lines.map((line) =>
-      line
-        .replaceAll('`', '')
-        .split(/(?<!\\)\|/)
-        .slice(1, -1)
-        .map((cell) => cell.trim()),
-    )
+    const rows = lines.map((line) => line.replaceAll('`', '').split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim()))
     const items = [...block.matchAll(/^- `(\w+)`(.*)/gm)].map(([, first = '', rest = '']) => [first, rest])
     // Fault kinds are shown in groups, so each quoted word counts as a row.
     const words = name === 'faults' ? /`([\w-]+)`/g : name.endsWith('errors') ? /^### `(\w+)`$/gm : undefined
@@ -235,12 +185,7 @@ function tablesIn(markdown: string): ReadonlyMap<string, Rows> {
 
 /** Words and numbers, the latter without thousands separators. */
 function tokensOf(cells: readonly string[]): readonly string[] {
-  return (
-    cells
-      .join(' ')
-      .replaceAll(/(?<=\d),(?=\d{3})/g, '')
-      .match(/\w+(?:[.-]\w+)*/g) ?? []
-  )
+  return cells.join(' ').replaceAll(/(?<=\d),(?=\d{3})/g, '').match(/\w+(?:[.-]\w+)*/g) ?? []
 }
 
 function isSameRow([shownName, ...cells]: readonly string[], [name, ...values]: readonly string[]): boolean {
@@ -279,13 +224,9 @@ function hasInOrder(tokens: readonly string[], wanted: readonly string[]): boole
 export function exampleProblems(markdown: string): readonly string[] {
   const spans = markdown.replaceAll(/^```[^]*?^```$/gm, '').match(/`.+?`/g) ?? []
   const lines = [...blocksIn(markdown).flatMap(({ text }) => text.split('\n')), ...spans].map(codeTokensOf)
-  return [...markdown.matchAll(/<!-- (names|defaults): (.*) -->/g)].flatMap(([, kind, tables = '']) =>
-    tables.split(' ').flatMap((table) => {
-      const rows = TABLES[table]?.().map((row) => (kind === 'names' ? row.slice(0, 1) : row).join(' ')) ?? []
-      if (rows.length === 0) return [`there is no table ${table}`]
-      return rows
-        .filter((row) => !lines.some((line) => hasInOrder(line, codeTokensOf(row))))
-        .map((row) => `${table} needs code with: ${row}`)
-    }),
-  )
+  return [...markdown.matchAll(/<!-- (names|defaults): (.*) -->/g)].flatMap(([, kind, tables = '']) => tables.split(' ').flatMap((table) => {
+    const rows = TABLES[table]?.().map((row) => (kind === 'names' ? row.slice(0, 1) : row).join(' ')) ?? []
+    if (rows.length === 0) return [`there is no table ${table}`]
+    return rows.filter((row) => !lines.some((line) => hasInOrder(line, codeTokensOf(row)))).map((row) => `${table} needs code with: ${row}`)
+  }))
 }

@@ -13,16 +13,7 @@ import { FakeSurroundings, FakeTransport } from '../cluster/fakes.ts'
 const TO: Address = { host: '10.0.0.2', port: 2 }
 const GOSSIP = { sender: claim('b'), message: { kind: 'gossip' }, updates: [] } as const
 
-type Used =
-  | 'forwardTo'
-  | 'receive'
-  | 'refused'
-  | 'duties'
-  | 'judge'
-  | 'hasVerdictsDue'
-  | 'wakesAt'
-  | 'takeTransmits'
-  | 'takeEvents'
+type Used = 'forwardTo' | 'receive' | 'refused' | 'duties' | 'judge' | 'hasVerdictsDue' | 'wakesAt' | 'takeTransmits' | 'takeEvents'
 
 /** What the driver uses of an engine; it does what a test says and writes down what it was asked. */
 class ScriptedEngine implements Pick<Engine, Used> {
@@ -38,8 +29,7 @@ class ScriptedEngine implements Pick<Engine, Used> {
   }
 
   wantSent(packets: number): void {
-    for (let packet = 0; packet < packets; packet++)
-      this.#transmits.push({ to: TO, packet: GOSSIP, connectedPing: undefined })
+    for (let packet = 0; packet < packets; packet++) this.#transmits.push({ to: TO, packet: GOSSIP, connectedPing: undefined })
   }
 
   wantConnectedPing(probe: Sequence): void {
@@ -109,13 +99,7 @@ function rig({ unref = false, allow = undefined as AllowList | undefined } = {})
   const counters = new TrafficCounters(KINDS.names)
   const handlers = new Map<string, () => void>()
   const driver = new Driver({
-    engine: engine as unknown as Engine,
-    codec: CODEC,
-    transport,
-    surroundings,
-    counters,
-    allow,
-    unref,
+    engine: engine as unknown as Engine, codec: CODEC, transport, surroundings, counters, allow, unref,
     dropped: (reason, from) => log.push(`dropped for its ${reason} from ${from.port}`),
     tell: (event) => {
       const name = event.type === 'join' ? event.claim.name : event.type
@@ -160,8 +144,7 @@ describe('An input', () => {
     })
     expect(log).toEqual(['command at 70', 'told b after 2 sent', 'told c after 2 sent'])
     expect(transport.sent.map(({ to }) => to)).toEqual([TO, TO])
-    for (const { bytes } of transport.sent)
-      expect(CODEC.decode(bytes)).toMatchObject({ packet: { message: { kind: 'gossip' } } })
+    for (const { bytes } of transport.sent) expect(CODEC.decode(bytes)).toMatchObject({ packet: { message: { kind: 'gossip' } } })
     const bytes = transport.sent.reduce((sum, sent) => sum + sent.bytes.length, 0)
     expect(counters.sent).toMatchObject({ packets: 2, bytes, failed: 0, byKind: { gossip: { packets: 2, bytes } } })
     expect(surroundings.armed).toEqual([1000])
@@ -200,13 +183,8 @@ describe('An input', () => {
     })
     driver.input(() => engine.wantTold('b', 'c', 'd'))
     expect(log).toEqual([
-      'told b after 0 sent',
-      'handler returns',
-      'first command',
-      'second command',
-      'told c after 1 sent',
-      'told d after 1 sent',
-      'told e after 1 sent',
+      'told b after 0 sent', 'handler returns', 'first command', 'second command',
+      'told c after 1 sent', 'told d after 1 sent', 'told e after 1 sent',
     ])
   })
 })
@@ -218,12 +196,7 @@ describe('A datagram', () => {
     surroundings.nowMs = 5
     driver.datagram(TO, bytes)
     expect(log).toEqual([`receive gossip of ${bytes.length} from 2 at 5`])
-    expect(counters.received).toMatchObject({
-      packets: 1,
-      bytes: bytes.length,
-      accepted: 1,
-      byKind: { gossip: { packets: 1, bytes: bytes.length } },
-    })
+    expect(counters.received).toMatchObject({ packets: 1, bytes: bytes.length, accepted: 1, byKind: { gossip: { packets: 1, bytes: bytes.length } } })
   })
 
   it('that cannot be read is counted under its reason and told, and the engine never sees it', () => {
@@ -231,12 +204,7 @@ describe('A datagram', () => {
     driver.datagram(TO, new Uint8Array(3))
     driver.datagram(TO, new Uint8Array(1500))
     expect(log).toEqual(['dropped for its short from 2', 'dropped for its oversize from 2'])
-    expect(counters.received).toMatchObject({
-      packets: 2,
-      bytes: 1503,
-      accepted: 0,
-      dropped: { short: 1, oversize: 1 },
-    })
+    expect(counters.received).toMatchObject({ packets: 2, bytes: 1503, accepted: 0, dropped: { short: 1, oversize: 1 } })
     expect(surroundings.timers).toEqual([])
   })
 })

@@ -37,37 +37,18 @@ describe('A seed', () => {
   })
 
   it.each([
-    ['nothing', ''],
-    ['a port alone', ':7390'],
-    ['a name with nothing behind the colon', 'a:'],
-    ['port 0', 'a:0'],
-    ['a port past the last', 'a:65536'],
-    ['a port of six digits', 'a:000080'],
-    ['a negative port', 'a:-1'],
-    ['a port that is no number', 'a:http'],
-    ['two ports', 'a:1:2'],
-    ['an IPv4 address with two ports', '10.0.3.5:7390:7391'],
+    ['nothing', ''], ['a port alone', ':7390'], ['a name with nothing behind the colon', 'a:'],
+    ['port 0', 'a:0'], ['a port past the last', 'a:65536'], ['a port of six digits', 'a:000080'], ['a negative port', 'a:-1'],
+    ['a port that is no number', 'a:http'], ['two ports', 'a:1:2'], ['an IPv4 address with two ports', '10.0.3.5:7390:7391'],
     ['an IPv4 address with a colon too many', '10.0.3.5:7390:'],
-    ['a URL', 'udp://a:1'],
-    ['a user', 'me@a'],
-    ['a path', 'a/b'],
-    ['a query', 'a?b'],
-    ['a fragment', 'a#b'],
-    ['a blank', ' '],
-    ['a blank in front', ' a'],
-    ['a blank behind', 'a:1 '],
-    ['a line feed', 'a\n'],
+    ['a URL', 'udp://a:1'], ['a user', 'me@a'], ['a path', 'a/b'], ['a query', 'a?b'], ['a fragment', 'a#b'],
+    ['a blank', ' '], ['a blank in front', ' a'], ['a blank behind', 'a:1 '], ['a line feed', 'a\n'],
     ['a name that is too long', `${LONGEST}h`],
-    ['brackets around nothing', '[]:1'],
-    ['brackets around a name', '[peers]:1'],
-    ['brackets around an octal IPv4 address', '[010.0.3.5]:1'],
-    ['a bracket left open', '[::1'],
-    ['a bracket too many', '::1]'],
-    ['nothing behind the colon after brackets', '[::1]:'],
-    ['port 0 after brackets', '[::1]:0'],
+    ['brackets around nothing', '[]:1'], ['brackets around a name', '[peers]:1'],
+    ['brackets around an octal IPv4 address', '[010.0.3.5]:1'], ['a bracket left open', '[::1'],
+    ['a bracket too many', '::1]'], ['nothing behind the colon after brackets', '[::1]:'], ['port 0 after brackets', '[::1]:0'],
     ['something else behind brackets', '[::1]7390'],
-    ['an IPv6 address with a group of five digits', '2001:db8::12345'],
-    ['an IPv6 address of nine groups', '1:2:3:4:5:6:7:8:9'],
+    ['an IPv6 address with a group of five digits', '2001:db8::12345'], ['an IPv6 address of nine groups', '1:2:3:4:5:6:7:8:9'],
   ])('is not %s: %j', (_what, text) => {
     expect(parseSeed(text)).toBeUndefined()
   })
@@ -98,11 +79,7 @@ function rig(...seeds: readonly string[]): Rig {
     return question.promise
   }
   const answers: (readonly string[])[] = []
-  const lookUps = new SeedLookUps(
-    surroundings,
-    seeds.map((seed) => parseSeed(seed) as Seed),
-    () => answers.push(addresses()),
-  )
+  const lookUps = new SeedLookUps(surroundings, seeds.map((seed) => parseSeed(seed) as Seed), () => answers.push(addresses()))
   const addresses = (): readonly string[] => lookUps.addresses(DUAL).map(addressText)
   return { lookUps, asked, answers, addresses }
 }
@@ -155,10 +132,7 @@ describe('The look-up of seeds', () => {
     for (const question of asked) await answer(question, `10.0.0.${question.host === 'a' ? 1 : 2}`)
     lookUps.lookUpAll()
     await answer(asked[3], '10.0.0.3')
-    expect([addresses(), lookUps.addresses(DUAL, true).map(addressText)]).toEqual([
-      ['10.0.0.1:7390', '10.0.0.3:7390'],
-      ['10.0.0.3:7390'],
-    ])
+    expect([addresses(), lookUps.addresses(DUAL, true).map(addressText)]).toEqual([['10.0.0.1:7390', '10.0.0.3:7390'], ['10.0.0.3:7390']])
   })
 
   it('begins none twice while it is pending, and asks anew as soon as it was answered', async () => {
@@ -213,18 +187,13 @@ describe('The look-up of seeds', () => {
     expect(lookUps.addresses(four).map(addressText)).toEqual(['10.0.0.1:7390'])
     expect(lookUps.addresses(six).map(addressText)).toEqual(['[fd00::1]:7390', '[fd00::2]:7390'])
     expect(lookUps.addresses(DUAL).map(addressText)).toEqual(['10.0.0.1:7390', '[fd00::1]:7390', '[fd00::2]:7390'])
-    expect(
-      [...lookUps.troubles({ host: '10.0.0.9', port: 1 }, four)].map(({ warning: { message } }) => message),
-    ).toEqual([
-      'the seed six at [fd00::2]:7390 has IPv6 addresses only, and this member is bound to an IPv4 address, 0.0.0.0:7390; set host to "::" for both',
-    ])
+    expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, four)].map(({ warning: { message } }) => message)).toEqual([
+      'the seed six at [fd00::2]:7390 has IPv6 addresses only, and this member is bound to an IPv4 address, 0.0.0.0:7390; set host to "::" for both'])
     expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, six)]).toEqual([])
     expect([lookUps.complete(four), lookUps.complete(six)]).toEqual([false, true])
     expect(lookUps.report(() => ({ type: 'self' }), four, SHARED)).toEqual([
-      'both: 10.0.0.1:7390 this member itself, [fd00::1]:7390 not tried (IPv6)',
-      'six at [fd00::2]:7390: has IPv6 addresses only, and this member is bound to an IPv4 address',
-      'this member is bound to an IPv4 address, so it cannot reach a seed that listens on IPv6 only: set host to "::" for both',
-    ])
+      'both: 10.0.0.1:7390 this member itself, [fd00::1]:7390 not tried (IPv6)', 'six at [fd00::2]:7390: has IPv6 addresses only, and this member is bound to an IPv4 address',
+      'this member is bound to an IPv4 address, so it cannot reach a seed that listens on IPv6 only: set host to "::" for both'])
   })
 
   it('says that a socket bound to one IPv6 address cannot reach an IPv4 seed', async () => {
@@ -232,12 +201,8 @@ describe('The look-up of seeds', () => {
     lookUps.lookUpAll()
     await answer(asked[0], '127.0.0.1')
     const six = { host: '::1', port: 7002 }
-    expect(lookUps.report(() => ({ type: 'silent' }), six, SHARED)).toEqual([
-      '127.0.0.1:7001: has IPv4 addresses only, and this member is bound to an IPv6 address',
-    ])
-    expect([...lookUps.troubles(six, six)].map(({ warning }) => warning.message)).toEqual([
-      expect.stringContaining('the same host, "127.0.0.1" or "::1"'),
-    ])
+    expect(lookUps.report(() => ({ type: 'silent' }), six, SHARED)).toEqual(['127.0.0.1:7001: has IPv4 addresses only, and this member is bound to an IPv6 address'])
+    expect([...lookUps.troubles(six, six)].map(({ warning }) => warning.message)).toEqual([expect.stringContaining('the same host, "127.0.0.1" or "::1"')])
   })
 
   it('warns of no address of the other family where there are others: all members may have the same list', async () => {
@@ -286,33 +251,17 @@ describe('The report on seeds', () => {
     await fail(asked[3], 'no reason')
     await answer(asked[5])
     expect(lookUps.report(({ host }) => ({ type: host === '10.0.0.2' ? 'silent' : 'self' }), DUAL, SHARED)).toEqual([
-      'peers:1: 10.0.0.1:1 this member itself, 10.0.0.2:1 no answer',
-      '[::1]:2: this member itself',
-      'fails: cannot be looked up (ENOTFOUND)',
-      'odd: cannot be looked up (no reason)',
-      'hangs: the DNS lookup has not finished',
-      'empty: has no address',
-      HINT,
+      'peers:1: 10.0.0.1:1 this member itself, 10.0.0.2:1 no answer', '[::1]:2: this member itself', 'fails: cannot be looked up (ENOTFOUND)',
+      'odd: cannot be looked up (no reason)', 'hangs: the DNS lookup has not finished', 'empty: has no address', HINT,
     ])
   })
 
-  it.each([
-    ['10.0.0.1', true],
-    ['127.0.0.2', false],
-  ])(
-    'names the option host of a member that is bound to one address, where %s is silent: %s',
-    async (seed, isNamed) => {
-      const { lookUps, asked } = rig('a')
-      lookUps.lookUpAll()
-      await answer(asked[0], seed)
-      expect(
-        lookUps
-          .report(() => ({ type: 'silent' }), { host: '127.0.0.1', port: 1 }, SHARED)
-          .join()
-          .includes('option host'),
-      ).toBe(isNamed)
-    },
-  )
+  it.each([['10.0.0.1', true], ['127.0.0.2', false]])('names the option host of a member that is bound to one address, where %s is silent: %s', async (seed, isNamed) => {
+    const { lookUps, asked } = rig('a')
+    lookUps.lookUpAll()
+    await answer(asked[0], seed)
+    expect(lookUps.report(() => ({ type: 'silent' }), { host: '127.0.0.1', port: 1 }, SHARED).join().includes('option host')).toBe(isNamed)
+  })
 
   it('says why a look-up failed until it works again', async () => {
     const { lookUps, asked } = rig('a')
@@ -327,18 +276,11 @@ describe('The report on seeds', () => {
 
 describe('An address that only this machine can use', () => {
   it.each<[string, string, boolean]>([
-    ['127.0.0.1', '10.0.0.1', true],
-    ['127.3.2.1', '10.0.0.1', true],
-    ['::1', '2001:db8::1', true],
-    ['127.0.0.1', '127.0.0.1', false],
-    ['127.0.0.1', '::1', false],
-    ['10.0.0.1', '10.0.0.2', false],
-    ['10.0.0.1', '127.0.0.1', false],
+    ['127.0.0.1', '10.0.0.1', true], ['127.3.2.1', '10.0.0.1', true], ['::1', '2001:db8::1', true],
+    ['127.0.0.1', '127.0.0.1', false], ['127.0.0.1', '::1', false],
+    ['10.0.0.1', '10.0.0.2', false], ['10.0.0.1', '127.0.0.1', false],
   ])('%s is told to a seed at %s: %s', (own, seed, expected) => {
-    const seeds = [
-      { host: '127.0.0.1', port: 1 },
-      { host: seed, port: 2 },
-    ]
+    const seeds = [{ host: '127.0.0.1', port: 1 }, { host: seed, port: 2 }]
     expect(tellsLoopbackAbroad({ host: own, port: 1 }, seeds)).toBe(expected)
   })
 

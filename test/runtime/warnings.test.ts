@@ -27,9 +27,7 @@ function rig(): { warn(cause: string, nowMs: number): boolean; made(): number } 
 describe('A warning', () => {
   it('is given at once, and about the same cause again after a minute', () => {
     const { warn } = rig()
-    expect([0, 1, 59_999.9, 60_000, 60_001, 119_999, 120_000].filter((nowMs) => warn('a', nowMs))).toEqual([
-      0, 60_000, 120_000,
-    ])
+    expect([0, 1, 59_999.9, 60_000, 60_001, 119_999, 120_000].filter((nowMs) => warn('a', nowMs))).toEqual([0, 60_000, 120_000])
   })
 
   it('about one cause holds up none about another', () => {
@@ -50,12 +48,7 @@ describe('A warning', () => {
 
   it('is repeated for a new instance, within a limit that leaves room for other members', () => {
     const { warn } = rig()
-    expect([warn('stuck b 0', 0), warn('stuck b 0', 1), warn('stuck b 1', 2), warn('stuck b 1', 3)]).toEqual([
-      true,
-      false,
-      true,
-      false,
-    ])
+    expect([warn('stuck b 0', 0), warn('stuck b 0', 1), warn('stuck b 1', 2), warn('stuck b 1', 3)]).toEqual([true, false, true, false])
     const repeated = Array.from({ length: 50 }, (_, index) => warn(`stuck b ${index + 2}`, 10 + index))
     expect(repeated.filter(Boolean)).toHaveLength(WARNINGS_PER_KIND - 1)
     expect(warn('stuck c 99', 100)).toBe(true)
@@ -73,15 +66,7 @@ describe('A warning', () => {
   it('is told for all that, where it is of another kind, or of one that was told of a minute ago', () => {
     const { warn } = rig()
     for (let cause = 0; cause < WARNINGS_PER_KIND; cause++) expect(warn(`metadata n${cause}`, cause)).toBe(true)
-    expect([warn('metadata one-more', 59_999), warn('admit one-more', 59_999), warn('loopback', 59_999)]).toEqual([
-      false,
-      true,
-      true,
-    ])
-    expect([warn('metadata one-more', 60_000), warn('metadata n0', 60_000), warn('metadata n1', 60_001)]).toEqual([
-      true,
-      false,
-      true,
-    ])
+    expect([warn('metadata one-more', 59_999), warn('admit one-more', 59_999), warn('loopback', 59_999)]).toEqual([false, true, true])
+    expect([warn('metadata one-more', 60_000), warn('metadata n0', 60_000), warn('metadata n1', 60_001)]).toEqual([true, false, true])
   })
 })

@@ -7,16 +7,8 @@ import { IS_FULL, sample } from '../full.ts'
 type Options = NonNullable<SimulationOptions['options']>
 
 /** Members whose seed is m0, a few virtual seconds after what `prepare` did to their network. */
-async function cluster(
-  members: number,
-  prepare: (sim: Simulation) => void,
-  options: Options = () => ({}),
-): Promise<Simulation> {
-  const sim = new Simulation({
-    seed: 1,
-    members,
-    options: (name) => ({ seeds: name === 'm0' ? [] : ['m0'], ...options(name) }),
-  })
+async function cluster(members: number, prepare: (sim: Simulation) => void, options: Options = () => ({})): Promise<Simulation> {
+  const sim = new Simulation({ seed: 1, members, options: (name) => ({ seeds: name === 'm0' ? [] : ['m0'], ...options(name) }) })
   prepare(sim)
   await sim.run(6000)
   return sim
@@ -25,8 +17,7 @@ async function cluster(
 /** What all say of a member, each event once for each that tells it. */
 function storyOf(sim: Simulation, about: string): string[] {
   const story: string[] = []
-  for (const event of ['join', 'update', 'suspect', 'recover'] as const)
-    sim.on(event, (_, { name }) => void (name === about && story.push(event)))
+  for (const event of ['join', 'update', 'suspect', 'recover'] as const) sim.on(event, (_, { name }) => void (name === about && story.push(event)))
   sim.on('leave', (_, { name }) => void (name === about && story.push('leave')))
   return story
 }
@@ -43,11 +34,7 @@ describe('V4 A member advertises the one of its machine’s addresses that other
   })
 
   it.each(['m0', 'm3'])('with IPv6 and IPv4, among members that have only IPv4: %s', async (name) => {
-    const sim = await cluster(
-      4,
-      (begun) => begun.addresses(name, ['2001:db8::4', '10.7.0.4']),
-      (of) => (of === name ? { host: '::' } : {}),
-    )
+    const sim = await cluster(4, (begun) => begun.addresses(name, ['2001:db8::4', '10.7.0.4']), (of) => (of === name ? { host: '::' } : {}))
     expect(addressesOf(sim, name)).toEqual(Array.from({ length: 4 }, () => '10.7.0.4:7390'))
   })
 
@@ -61,106 +48,68 @@ describe('V4 A member advertises the one of its machine’s addresses that other
 
   it.each<[string, (sim: Simulation) => void, Options]>([
     ['when it starts before the network', (sim) => sim.disconnect('m1', 100), () => ({})],
-    [
-      'with IPv6 and IPv4',
-      (sim) => sim.addresses('m1', ['2001:db8::4', '10.7.0.4']),
-      (name) => (name === 'm1' ? { host: '::' } : {}),
-    ],
+    ['with IPv6 and IPv4', (sim) => sim.addresses('m1', ['2001:db8::4', '10.7.0.4']), (name) => (name === 'm1' ? { host: '::' } : {})],
     ['with another network first', (sim) => sim.addresses('m1', [apart, '10.7.0.4']), () => ({})],
   ])('where others see it only through a balancer: %s', async (_, prepare, options) => {
-    const sim = await cluster(
-      2,
-      (begun) => {
-        prepare(begun)
-        begun.forward('10.96.0.7', ['m1'])
-      },
-      (name) => ({ ...options(name), seeds: ['10.96.0.7'] }),
-    )
+    const sim = await cluster(2, (begun) => {
+      prepare(begun)
+      begun.forward('10.96.0.7', ['m1'])
+    }, (name) => ({ ...options(name), seeds: ['10.96.0.7'] }))
     await sim.run(10_000)
     expect(sim.converged()).toBe(true)
   })
 
-  it.each([false, true])(
-    'where two begin with addresses that neither can use, and only a balancer leads from one to the other: with keys %s',
-    async (sealed) => {
-      const sim = await cluster(
-        2,
-        (begun) => {
-          begun.addresses('m0', [{ address: '192.168.8.1', network: 'third' }, '10.7.0.1'])
-          begun.addresses('m1', [apart, '10.7.0.4'])
-          begun.forward('10.96.0.7', ['m0', 'm1'])
-        },
-        () => ({ seeds: ['10.96.0.7'], ...(sealed && { keys: [new Uint8Array(32).fill(7)] }) }),
-      )
-      await sim.run(10_000)
-      expect(sim.converged()).toBe(true)
-    },
-  )
+  it.each([false, true])('where two begin with addresses that neither can use, and only a balancer leads from one to the other: with keys %s', async (sealed) => {
+    const sim = await cluster(2, (begun) => {
+      begun.addresses('m0', [{ address: '192.168.8.1', network: 'third' }, '10.7.0.1'])
+      begun.addresses('m1', [apart, '10.7.0.4'])
+      begun.forward('10.96.0.7', ['m0', 'm1'])
+    }, () => ({ seeds: ['10.96.0.7'], ...(sealed && { keys: [new Uint8Array(32).fill(7)] }) }))
+    await sim.run(10_000)
+    expect(sim.converged()).toBe(true)
+  })
 
   it('also where the balancer leads the greetings of each to itself, and another seed is dead', async () => {
-    const sim = await cluster(
-      2,
-      (begun) => {
-        begun.addresses('m0', [{ address: '192.168.8.1', network: 'third' }, '10.7.0.1'])
-        begun.addresses('m1', [apart, '10.7.0.4'])
-        begun.forward('10.96.0.7', ['m0', 'm1'])
-      },
-      () => ({ seeds: ['10.96.0.7', '10.7.0.99'] }),
-    )
+    const sim = await cluster(2, (begun) => {
+      begun.addresses('m0', [{ address: '192.168.8.1', network: 'third' }, '10.7.0.1'])
+      begun.addresses('m1', [apart, '10.7.0.4'])
+      begun.forward('10.96.0.7', ['m0', 'm1'])
+    }, () => ({ seeds: ['10.96.0.7', '10.7.0.99'] }))
     await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
   })
 
-  it.each([{ host: '10.0.0.2' }, { advertise: { host: '10.0.0.2' } }])(
-    'unless %j holds it back: then it says to leave that out',
-    async (fixed) => {
-      const sim = await cluster(
-        3,
-        () => {},
-        (name) => (name === 'm1' ? fixed : {}),
-      )
-      const warnings: string[] = []
-      sim.cluster('m1').on('warning', ({ message }) => void warnings.push(message))
-      sim.addresses('m1', ['10.7.0.44'])
-      await sim.run(60_000)
-      expect(warnings).toContainEqual(expect.stringContaining('leave out the option'))
-    },
-  )
+  it.each([{ host: '10.0.0.2' }, { advertise: { host: '10.0.0.2' } }])('unless %j holds it back: then it says to leave that out', async (fixed) => {
+    const sim = await cluster(3, () => {}, (name) => (name === 'm1' ? fixed : {}))
+    const warnings: string[] = []
+    sim.cluster('m1').on('warning', ({ message }) => void warnings.push(message))
+    sim.addresses('m1', ['10.7.0.44'])
+    await sim.run(60_000)
+    expect(warnings).toContainEqual(expect.stringContaining('leave out the option'))
+  })
 
   it('or all advertise one balancer, and remove each other without having broken a rule', async () => {
-    const sim = await cluster(
-      4,
-      (begun) => begun.forward('10.96.0.7', ['m0', 'm1', 'm2', 'm3']),
-      () => ({ seeds: ['m0', 'm1', 'm2'], advertise: { host: '10.96.0.7' } }),
-    )
+    const sim = await cluster(4, (begun) => begun.forward('10.96.0.7', ['m0', 'm1', 'm2', 'm3']), () => ({ seeds: ['m0', 'm1', 'm2'], advertise: { host: '10.96.0.7' } }))
     await sim.run(120_000)
     expect(sim.stats().membership.leaves.failed).toBeGreaterThan(0)
   })
 
   /** m0 has two networks, and all that it sends to m1 seems to come from a balancer. */
-  const behindBalancer = (): Promise<Simulation> =>
-    cluster(
-      2,
-      (begun) => {
-        begun.addresses('m0', [apart, '10.7.0.1'])
-        begun.forward('10.96.0.7', ['m0'])
-      },
-      () => ({ seeds: ['10.96.0.7'] }),
-    )
+  const behindBalancer = (): Promise<Simulation> => cluster(2, (begun) => {
+    begun.addresses('m0', [apart, '10.7.0.1'])
+    begun.forward('10.96.0.7', ['m0'])
+  }, () => ({ seeds: ['10.96.0.7'] }))
 
-  it.each([25_000, 60_000, 120_000])(
-    'and keeps it though nobody has asked there during a partition of %i ms',
-    async (apartMs) => {
-      const sim = await behindBalancer()
-      sim.partition(['m0'])
-      await sim.run(apartMs)
-      // The first that m0 hears is a greeting by way of the balancer.
-      let isGreeted = false
-      sim.on('packet', ({ from, kind }) => ((isGreeted ||= from === 'm1' && kind === 'hello') ? 'pass' : 'drop'))
-      sim.always('m0 keeps its address', () => sim.cluster('m0').self.host === '10.7.0.1')
-      sim.heal()
-      await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
-    },
-  )
+  it.each([25_000, 60_000, 120_000])('and keeps it though nobody has asked there during a partition of %i ms', async (apartMs) => {
+    const sim = await behindBalancer()
+    sim.partition(['m0'])
+    await sim.run(apartMs)
+    // The first that m0 hears is a greeting by way of the balancer.
+    let isGreeted = false
+    sim.on('packet', ({ from, kind }) => ((isGreeted ||= from === 'm1' && kind === 'hello') ? 'pass' : 'drop'))
+    sim.always('m0 keeps its address', () => sim.cluster('m0').self.host === '10.7.0.1')
+    sim.heal()
+    await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
+  })
 
   it('and leaves one that does not work, though it is still asked at the one that it had before', async () => {
     const sim = await behindBalancer()
@@ -173,14 +122,10 @@ describe('V4 A member advertises the one of its machine’s addresses that other
   })
 
   it('with IPv6 alone, where only one of the others has it too: nobody sees it leave', async () => {
-    const sim = await cluster(
-      4,
-      (begun) => {
-        begun.addresses('m0', ['10.7.0.1', '2001:db8::1'])
-        begun.addresses('m3', ['2001:db8::4'])
-      },
-      (name) => (name === 'm0' || name === 'm3' ? { host: '::' } : {}),
-    )
+    const sim = await cluster(4, (begun) => {
+      begun.addresses('m0', ['10.7.0.1', '2001:db8::1'])
+      begun.addresses('m3', ['2001:db8::4'])
+    }, (name) => (name === 'm0' || name === 'm3' ? { host: '::' } : {}))
     const story = storyOf(sim, 'm3')
     await sim.run(300_000)
     expect(story.filter((event) => event === 'leave')).toEqual([])
@@ -191,23 +136,15 @@ describe('V4 A member advertises the one of its machine’s addresses that other
     ['they keep an IPv6 address', 5, 'fd00::'],
     ['they keep the IPv4 one if another has only that', 4, '10.7.0.'],
   ])('with IPv6 and IPv4, where one of the others has IPv6 alone: %s', async (_, both, network) => {
-    const sim = new Simulation({
-      seed: 1,
-      members: 6,
-      checks: false,
-      options: (name) => ({ seeds: ['10.7.0.1', 'fd00::1'], ...(name === 'm4' && both === 4 ? {} : { host: '::' }) }),
-    })
-    for (let number = 0; number < both; number++)
-      sim.addresses(`m${number}`, [`fd00::${number + 1}`, `10.7.0.${number + 1}`])
+    const sim = new Simulation({ seed: 1, members: 6, checks: false, options: (name) => ({ seeds: ['10.7.0.1', 'fd00::1'], ...(name === 'm4' && both === 4 ? {} : { host: '::' }) }) })
+    for (let number = 0; number < both; number++) sim.addresses(`m${number}`, [`fd00::${number + 1}`, `10.7.0.${number + 1}`])
     if (both === 4) sim.addresses('m4', ['10.7.0.5'])
     sim.addresses('m5', ['fd00::6'])
     await sim.run(60_000)
     let updates = 0
     sim.on('update', () => void updates++)
     await sim.run(300_000)
-    expect(['m0', 'm1', 'm2', 'm3'].map((name) => sim.cluster(name).self.host)).toEqual(
-      [1, 2, 3, 4].map((number) => `${network}${number}`),
-    )
+    expect(['m0', 'm1', 'm2', 'm3'].map((name) => sim.cluster(name).self.host)).toEqual([1, 2, 3, 4].map((number) => `${network}${number}`))
     expect(updates).toBeLessThan(20) // there were some thousand
   })
 
@@ -222,8 +159,7 @@ describe('V4 A member advertises the one of its machine’s addresses that other
 
   it('with a second network that only some are on: they take the one that all share', async () => {
     const sim = await cluster(6, (begun) => {
-      for (const number of [1, 2, 4])
-        begun.addresses(`m${number}`, [{ address: `192.168.7.${number}`, network: 'storage' }, `10.7.0.${number}`])
+      for (const number of [1, 2, 4]) begun.addresses(`m${number}`, [{ address: `192.168.7.${number}`, network: 'storage' }, `10.7.0.${number}`])
     })
     await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
     expect(['m1', 'm2', 'm4'].map((name) => sim.cluster(name).self.host)).toEqual(['10.7.0.1', '10.7.0.2', '10.7.0.4'])
@@ -237,53 +173,34 @@ describe('V4 A member advertises the one of its machine’s addresses that other
     const story = storyOf(sim, 'm3')
     sim.addresses('m3', ['10.7.0.44'])
     await sim.run(60_000)
-    expect([story, addressesOf(sim, 'm3')]).toEqual([
-      ['update', 'update', 'update'],
-      Array.from({ length: 4 }, () => '10.7.0.44:7390'),
-    ])
+    expect([story, addressesOf(sim, 'm3')]).toEqual([['update', 'update', 'update'], Array.from({ length: 4 }, () => '10.7.0.44:7390')])
   })
 })
 
 describe('V1 Members that one cannot reach', () => {
-  it.each(sample([1, 2, 3, 4, 5, 6]))(
-    'are back there once at most, however often others tell of them (seed %i)',
-    async (seed) => {
-      const seeds = ['10.7.0.1', 'fd00::1']
-      const sim = new Simulation({
-        seed,
-        members: 5,
-        checks: false,
-        options: (name) => ({ seeds, ...(['m0', 'm1', 'm4'].includes(name) ? { host: '::' } : {}) }),
-      })
-      for (const number of [0, 1]) sim.addresses(`m${number}`, [`fd00::${number + 1}`, `10.7.0.${number + 1}`])
-      // It hears those that have IPv6 too, but they tell others their IPv4 address.
-      sim.addresses('m4', ['fd00::5'])
-      const joins = new Map<string, number>()
-      sim.on('join', (observer, { name }) => void (observer === 'm4' && joins.set(name, (joins.get(name) ?? 0) + 1)))
-      await sim.run(120_000)
-      expect(Math.max(...joins.values())).toBeLessThanOrEqual(2)
-    },
-  )
+  it.each(sample([1, 2, 3, 4, 5, 6]))('are back there once at most, however often others tell of them (seed %i)', async (seed) => {
+    const seeds = ['10.7.0.1', 'fd00::1']
+    const sim = new Simulation({ seed, members: 5, checks: false, options: (name) => ({ seeds, ...(['m0', 'm1', 'm4'].includes(name) ? { host: '::' } : {}) }) })
+    for (const number of [0, 1]) sim.addresses(`m${number}`, [`fd00::${number + 1}`, `10.7.0.${number + 1}`])
+    // It hears those that have IPv6 too, but they tell others their IPv4 address.
+    sim.addresses('m4', ['fd00::5'])
+    const joins = new Map<string, number>()
+    sim.on('join', (observer, { name }) => void (observer === 'm4' && joins.set(name, (joins.get(name) ?? 0) + 1)))
+    await sim.run(120_000)
+    expect(Math.max(...joins.values())).toBeLessThanOrEqual(2)
+  })
 })
 
 describe('V5 A member that nobody reaches', () => {
   it.each<[string, (sim: Simulation) => void, Options]>([
-    [
-      'at the address that it was told to advertise',
-      () => {},
-      (name) => (name === 'm3' ? { advertise: { host: '172.17.0.2' } } : {}),
-    ],
+    ['at the address that it was told to advertise', () => {}, (name) => (name === 'm3' ? { advertise: { host: '172.17.0.2' } } : {})],
     ['behind a router that translates addresses', (sim) => sim.translate('m3', '203.0.113.9'), () => ({})],
   ])('%s is on nobody’s list, has not joined, and is told what to set', async (_, prepare, options) => {
     const warnings: string[] = []
-    const sim = await cluster(
-      4,
-      (begun) => {
-        prepare(begun)
-        begun.cluster('m3').on('warning', ({ message }) => warnings.push(message))
-      },
-      options,
-    )
+    const sim = await cluster(4, (begun) => {
+      prepare(begun)
+      begun.cluster('m3').on('warning', ({ message }) => warnings.push(message))
+    }, options)
     const story = storyOf(sim, 'm3')
     await sim.run(600_000)
     expect([story, sim.cluster('m3').joined, sim.cluster('m3').size]).toEqual([[], false, 4])
@@ -300,24 +217,15 @@ describe('V5 A member that nobody reaches', () => {
     sim.cluster('m1').on('warning', ({ message }) => warnings.push(message))
     await sim.run(120_000)
     expect([sim.cluster('m1').joined, sim.cluster('m1').size]).toEqual([false, 1])
-    const others = warnings.filter(
-      (warning) => !warning.startsWith('the cluster is split: "m0" keeps replying at the seed 10.0.0.101:7390'),
-    )
+    const others = warnings.filter((warning) => !warning.startsWith('the cluster is split: "m0" keeps replying at the seed 10.0.0.101:7390'))
     expect(others).toHaveLength(warnings.length - 1)
     expect(others.length).toBeGreaterThan(1)
-    for (const warning of others)
-      expect(warning).toMatch(
-        /^no other member has reached this one at 172\.17\.0\.2:7390.*; they see it at 10\.0\.0\.102:7390: set advertise\.host/,
-      )
+    for (const warning of others) expect(warning).toMatch(/^no other member has reached this one at 172\.17\.0\.2:7390.*; they see it at 10\.0\.0\.102:7390: set advertise\.host/)
   })
 
   it('is not what the only seed that is left is told: others find it', async () => {
     const warnings: string[] = []
-    const sim = new Simulation({
-      seed: 1,
-      members: 3,
-      options: () => ({ seeds: ['10.66.0.1', '10.0.0.1', '10.66.0.2'] }),
-    })
+    const sim = new Simulation({ seed: 1, members: 3, options: () => ({ seeds: ['10.66.0.1', '10.0.0.1', '10.66.0.2'] }) })
     for (const name of ['m0', 'm1', 'm2']) sim.cluster(name).on('warning', ({ message }) => warnings.push(message))
     await sim.run(20_000)
     expect([sim.converged(), warnings]).toEqual([true, []])
@@ -333,11 +241,7 @@ describe('V5 A member that nobody reaches', () => {
 describe('V5 No member is told that others do not reach it', () => {
   it('whose name an older process has: only that is wrong', async () => {
     const warnings: string[] = []
-    const sim = new Simulation({
-      seed: 1,
-      members: 3,
-      options: (name) => ({ name: name === 'm3' ? 'm2' : name, seeds: ['m0', 'm1'].filter((seed) => seed !== name) }),
-    })
+    const sim = new Simulation({ seed: 1, members: 3, options: (name) => ({ name: name === 'm3' ? 'm2' : name, seeds: ['m0', 'm1'].filter((seed) => seed !== name) }) })
     sim.partition(['m0', 'm2'])
     await sim.run(1237)
     sim.add('m3')
@@ -370,12 +274,8 @@ describe('V5 No member is told that others do not reach it', () => {
 describe('Two members behind routers, each with both routers as seeds', () => {
   const behindRouters = (ports: Readonly<Record<string, number>>, advertises: boolean): Simulation => {
     const sim = new Simulation({
-      seed: 1,
-      members: 2,
-      options: (name) => ({
-        seeds: ['10.0.0.100', '10.0.0.101'],
-        ...(advertises && { advertise: { host: name === 'm0' ? '10.0.0.100' : '10.0.0.101' } }),
-      }),
+      seed: 1, members: 2,
+      options: (name) => ({ seeds: ['10.0.0.100', '10.0.0.101'], ...(advertises && { advertise: { host: name === 'm0' ? '10.0.0.100' : '10.0.0.101' } }) }),
     })
     for (const index of [0, 1]) {
       sim.addresses(`m${index}`, [{ address: '172.17.0.2', network: `inner${index}` }])
@@ -416,10 +316,7 @@ describe('H4 Seeds that led to the member itself', () => {
   it('join all though a balancer takes its members in turn, and all greet it at the same moments', async () => {
     for (let seed = 1; seed <= (IS_FULL ? 20 : 1); seed++) {
       const sim = new Simulation({ seed, members: 12, checks: false, options: () => ({ seeds: ['10.96.0.7'] }) })
-      sim.forward(
-        '10.96.0.7',
-        Array.from({ length: 12 }, (_, number) => `m${number}`),
-      )
+      sim.forward('10.96.0.7', Array.from({ length: 12 }, (_, number) => `m${number}`))
       await sim.runUntil(() => sim.converged(), { withinMs: 15_000 })
     }
   })
@@ -450,12 +347,7 @@ describe('N8 After a restart of', () => {
 })
 
 describe('H3 Where all seeds are down for a while, and start at new addresses', () => {
-  it.each([
-    [1, 8000],
-    [1, 40_000],
-    [3, 8000],
-    [3, 40_000],
-  ])('all see all within 12 s: %i seeds, down for %i ms', async (count, downMs) => {
+  it.each([[1, 8000], [1, 40_000], [3, 8000], [3, 40_000]])('all see all within 12 s: %i seeds, down for %i ms', async (count, downMs) => {
     const seeds = ['m0', 'm1', 'm2'].slice(0, count)
     const sim = new Simulation({ seed: 1, members: 8, options: () => ({ seeds }) })
     await sim.run(44_000)
@@ -469,15 +361,8 @@ describe('H3 Where all seeds are down for a while, and start at new addresses', 
 describe('N9 Two services with the same options', () => {
   it('stay two where processes of one get the addresses of dead members of the other at once, while those tell much', async () => {
     for (let seed = 1; seed <= (IS_FULL ? 5 : 1); seed++) {
-      const [shop, bank] = [
-        ['a0', 'a1', 'a2', 'a3', 'a4', 'a5', 'a6', 'a7'],
-        ['b0', 'b1', 'b2', 'b3'],
-      ]
-      const sim = new Simulation({
-        seed,
-        members: [...shop, ...bank],
-        options: (name) => ({ seeds: [`${name[0]}0`, `${name[0]}1`] }),
-      })
+      const [shop, bank] = [['a0', 'a1', 'a2', 'a3', 'a4', 'a5', 'a6', 'a7'], ['b0', 'b1', 'b2', 'b3']]
+      const sim = new Simulation({ seed, members: [...shop, ...bank], options: (name) => ({ seeds: [`${name[0]}0`, `${name[0]}1`] }) })
       await sim.run(8000)
       const free = ['a5', 'a6'].map((name) => sim.cluster(name).self.host)
       for (const name of ['a5', 'a6', 'a7']) sim.vanish(name)
@@ -494,22 +379,13 @@ describe('N9 Two services with the same options', () => {
   })
 
   it('stay two where the name of a seed has moved, and its address now belongs to the other, while names take their time', async () => {
-    const lookUps = vi.spyOn(VirtualProcess.prototype, 'resolve').mockImplementation(function (
-      this: VirtualProcess,
-      host,
-    ) {
-      return new Promise((resolve) =>
-        this.timer(host.endsWith('1') ? 25 : 1, () => {
-          this.handedOver()
-          resolve(this.lookUp(host))
-        }),
-      )
+    const lookUps = vi.spyOn(VirtualProcess.prototype, 'resolve').mockImplementation(function (this: VirtualProcess, host) {
+      return new Promise((resolve) => this.timer(host.endsWith('1') ? 25 : 1, () => {
+        this.handedOver()
+        resolve(this.lookUp(host))
+      }))
     })
-    const sim = new Simulation({
-      seed: 1,
-      members: ['a0', 'a1', 'a2', 'b0', 'b1', 'b2'],
-      options: (name) => ({ seeds: [`${name[0]}0`, `${name[0]}1`] }),
-    })
+    const sim = new Simulation({ seed: 1, members: ['a0', 'a1', 'a2', 'b0', 'b1', 'b2'], options: (name) => ({ seeds: [`${name[0]}0`, `${name[0]}1`] }) })
     await sim.run(20_000)
     const { host } = sim.cluster('a1').self
     sim.vanish('a1')
@@ -527,24 +403,17 @@ describe('N9 Two services with the same options', () => {
 })
 
 describe('S10 A member whose address stops working, though it can still send', () => {
-  it.each(sample([1, 2, 3]))(
-    'leaves once at each other, and joins once when it works again (seed %i)',
-    async (seed) => {
-      const sim = new Simulation({
-        seed,
-        members: 4,
-        options: (name) => (name === 'm3' ? { advertise: { host: '203.0.113.1' } } : {}),
-      })
-      sim.translate('m3', '203.0.113.1', { 7390: 7390 })
-      await sim.run(20_000)
-      const story = storyOf(sim, 'm3')
-      const passages = (): readonly string[] => story.filter((event) => event === 'leave' || event === 'join')
-      sim.translate('m3', '203.0.113.77', { 7390: 7390 })
-      await sim.run(600_000)
-      expect(passages()).toEqual(['leave', 'leave', 'leave'])
-      sim.translate('m3', '203.0.113.1', { 7390: 7390 })
-      await sim.run(20_000)
-      expect(passages().slice(3)).toEqual(['join', 'join', 'join'])
-    },
-  )
+  it.each(sample([1, 2, 3]))('leaves once at each other, and joins once when it works again (seed %i)', async (seed) => {
+    const sim = new Simulation({ seed, members: 4, options: (name) => (name === 'm3' ? { advertise: { host: '203.0.113.1' } } : {}) })
+    sim.translate('m3', '203.0.113.1', { 7390: 7390 })
+    await sim.run(20_000)
+    const story = storyOf(sim, 'm3')
+    const passages = (): readonly string[] => story.filter((event) => event === 'leave' || event === 'join')
+    sim.translate('m3', '203.0.113.77', { 7390: 7390 })
+    await sim.run(600_000)
+    expect(passages()).toEqual(['leave', 'leave', 'leave'])
+    sim.translate('m3', '203.0.113.1', { 7390: 7390 })
+    await sim.run(20_000)
+    expect(passages().slice(3)).toEqual(['join', 'join', 'join'])
+  })
 })

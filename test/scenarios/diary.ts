@@ -17,9 +17,7 @@ export class Diary {
   constructor(sim: Simulation) {
     this.#sim = sim
     sim.on('join', (observer, { name }) => this.#entries.push({ atMs: sim.now, observer, about: name, what: 'join' }))
-    sim.on('leave', (observer, { name }, reason) =>
-      this.#entries.push({ atMs: sim.now, observer, about: name, what: reason }),
-    )
+    sim.on('leave', (observer, { name }, reason) => this.#entries.push({ atMs: sim.now, observer, about: name, what: reason }))
   }
 
   /** What was told so far is of no interest any more. */

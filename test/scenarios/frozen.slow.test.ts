@@ -24,41 +24,31 @@ async function frozen(seed: number, forMs: number): Promise<Frozen> {
 }
 
 describe('A member that stands still', () => {
-  it.each(SEEDS)(
-    'W2 for a second and a half is not removed by anybody, nor removes anybody (seed %i)',
-    async (seed) => {
-      const { sim, removed } = await frozen(seed, 1_500)
-      await using run = sim
-      await run.run(30_000)
-      expect(removed, `seed ${seed}`).toEqual([])
-      expect(run.converged(), run.why()).toBe(true)
-      expect(run.cluster('m3').stats().protocol.stalls).toBeGreaterThan(0)
-    },
-  )
+  it.each(SEEDS)('W2 for a second and a half is not removed by anybody, nor removes anybody (seed %i)', async (seed) => {
+    const { sim, removed } = await frozen(seed, 1_500)
+    await using run = sim
+    await run.run(30_000)
+    expect(removed, `seed ${seed}`).toEqual([])
+    expect(run.converged(), run.why()).toBe(true)
+    expect(run.cluster('m3').stats().protocol.stalls).toBeGreaterThan(0)
+  })
 
-  it.each(SEEDS)(
-    'W4 for a minute wakes with a full buffer, removes nobody and is back within 5 s (seed %i)',
-    async (seed) => {
-      const { sim, removed } = await frozen(seed, 60_000)
-      await using run = sim
-      expect(new Set(removed), `seed ${seed}`).toEqual(
-        new Set(run.running.filter((name) => name !== 'm3').map((name) => `${name}: m3 failed`)),
-      )
-      removed.length = 0
-      await run.runUntil(() => run.converged(), { withinMs: 5_000 })
-      await run.run(30_000)
-      expect(removed, `seed ${seed}`).toEqual([])
-    },
-  )
+  it.each(SEEDS)('W4 for a minute wakes with a full buffer, removes nobody and is back within 5 s (seed %i)', async (seed) => {
+    const { sim, removed } = await frozen(seed, 60_000)
+    await using run = sim
+    expect(new Set(removed), `seed ${seed}`).toEqual(new Set(run.running.filter((name) => name !== 'm3').map((name) => `${name}: m3 failed`)))
+    removed.length = 0
+    await run.runUntil(() => run.converged(), { withinMs: 5_000 })
+    await run.run(30_000)
+    expect(removed, `seed ${seed}`).toEqual([])
+  })
 
   it('shows in the trace: the same seed with and without the pause differ', async () => {
-    const hashes = await Promise.all(
-      [1_500, 0].map(async (forMs) => {
-        const { sim } = await frozen(1, forMs)
-        await sim.run(2_000)
-        return sim.traceHash
-      }),
-    )
+    const hashes = await Promise.all([1_500, 0].map(async (forMs) => {
+      const { sim } = await frozen(1, forMs)
+      await sim.run(2_000)
+      return sim.traceHash
+    }))
     expect(hashes[0]).not.toBe(hashes[1])
   })
 })
@@ -81,9 +71,7 @@ describe('A member that others have removed', () => {
     const seconds = expect.stringContaining(`for ${forMs / 1000}.`)
     expect(await warningsAfter(forMs, (sim) => sim.pause('m3', forMs))).toEqual([seconds])
     // The silence lasts from the last ack before the partition to the first after it.
-    expect(await warningsAfter(forMs, (sim) => sim.partition(['m3']))).toEqual([
-      expect.stringMatching(`for (${forMs / 1000}|${forMs / 1000 + 1})\\.`),
-    ])
+    expect(await warningsAfter(forMs, (sim) => sim.partition(['m3']))).toEqual([expect.stringMatching(`for (${forMs / 1000}|${forMs / 1000 + 1})\\.`)])
   })
 
   it('is told nothing where another was cut off for a moment, and had removed all', async () => {
@@ -117,9 +105,6 @@ describe('N5 Two processes of one name, of which the second started while the fi
     })
     await sim.run(60_000)
     expect([first.state, second.state, listed()]).toEqual(['running', 'running', first.self.instance])
-    expect(warnings).toEqual([
-      [expect.stringContaining('which is this one')],
-      [expect.stringContaining('which is that one')],
-    ])
+    expect(warnings).toEqual([[expect.stringContaining('which is this one')], [expect.stringContaining('which is that one')]])
   })
 })

@@ -9,12 +9,7 @@ import type { Cluster } from '../../src/cluster/cluster.ts'
 import { MOST_AHEAD_MS } from '../../src/protocol/members/admission.ts'
 import { compareNames } from '../../src/protocol/members/table.ts'
 import {
-  type Address,
-  type ClaimState,
-  type Incarnation,
-  type Instance,
-  type Message,
-  type Update,
+  type Address, type ClaimState, type Incarnation, type Instance, type Message, type Update,
 } from '../../src/protocol/types.ts'
 import { TAIL_LIMIT, UPDATE_LIMIT } from '../../src/wire/limits.ts'
 import { encodeMetadata } from '../../src/wire/metadata.ts'
@@ -28,39 +23,20 @@ const HELLO: Message = { kind: 'hello', nonce: nonce(1), purpose: 'repair' }
 
 /** What is said of a life that is long over, in few bytes. */
 function staleClaim(cluster: Cluster): Update {
-  return {
-    claim: claimOf(cluster, { state: 'failed', incarnation: 0 as Incarnation }),
-    accuser: undefined,
-    refused: false,
-  }
+  return { claim: claimOf(cluster, { state: 'failed', incarnation: 0 as Incarnation }), accuser: undefined, refused: false }
 }
 
 function pingFor({ self }: Cluster): Message {
-  return {
-    kind: 'ping',
-    sequence: sequence(7),
-    target: self.name,
-    targetInstance: self.instance as Instance,
-    digest: NO_DIGEST,
-  }
+  return { kind: 'ping', sequence: sequence(7), target: self.name, targetInstance: self.instance as Instance, digest: NO_DIGEST }
 }
 
-function pingReqFor(
-  { name, instance }: { readonly name: string; readonly instance: string },
-  address: Address,
-): Message {
+function pingReqFor({ name, instance }: { readonly name: string; readonly instance: string }, address: Address): Message {
   return { kind: 'ping-req', sequence: sequence(7), target: name, targetInstance: instance as Instance, address }
 }
 
 describe('C2 A claim at the highest incarnation that counts', () => {
   const states: readonly ClaimState[] = ['left', 'failed', 'suspect', 'alive']
-  const cases = states.flatMap(
-    (state) =>
-      [
-        [state, 'another life'],
-        [state, 'this life'],
-      ] as const,
-  )
+  const cases = states.flatMap((state) => [[state, 'another life'], [state, 'this life']] as const)
 
   it.each(cases)('causes no flood: %s, about %s of a member', async (state, which) => {
     const town = new Town()
@@ -70,16 +46,8 @@ describe('C2 A claim at the highest incarnation that counts', () => {
     await town.run(20_000)
     const calm = await town.packetsIn(60_000, members)
     const instance = which === 'another life' ? LAST_INSTANCE : (second.self.instance as Instance)
-    const forged = claimOf(second, {
-      state,
-      instance,
-      incarnation: (first.self.incarnation + MOST_AHEAD_MS) as Incarnation,
-    })
-    stranger.gossip(addressOf(first), {
-      claim: forged,
-      accuser: state === 'suspect' ? 'accuser' : undefined,
-      refused: false,
-    })
+    const forged = claimOf(second, { state, instance, incarnation: (first.self.incarnation + MOST_AHEAD_MS) as Incarnation })
+    stranger.gossip(addressOf(first), { claim: forged, accuser: state === 'suspect' ? 'accuser' : undefined, refused: false })
     const after = await town.packetsIn(60_000, members)
     expect(after).toBeLessThanOrEqual(2 * calm + 100)
     // If it was believed, the member had to speak above it. That another life runs is not, before that life has answered.
@@ -101,10 +69,7 @@ describe('An address that has proved nothing', () => {
     const [second] = others as [Cluster, ...Cluster[]]
     const stranger = await town.stranger()
     const messages: Readonly<Record<typeof kind, Message>> = {
-      gossip: { kind: 'gossip' },
-      ping: pingFor(first),
-      'ping-req': pingReqFor(second.self, addressOf(second)),
-      hello: HELLO,
+      gossip: { kind: 'gossip' }, ping: pingFor(first), 'ping-req': pingReqFor(second.self, addressOf(second)), hello: HELLO,
     }
     const sent = stranger.send(addressOf(first), messages[kind], ...others.map(staleClaim))
     await town.run(20_000)
@@ -112,23 +77,18 @@ describe('An address that has proved nothing', () => {
     expect(stranger.caughtBytes).toBeLessThanOrEqual(3 * sent)
   })
 
-  it.each([0, 1, 2, 3, 6])(
-    'A1 draws at most three times the bytes of a hello with %i of them, however long names are',
-    async (stale) => {
-      const town = new Town()
-      const first = town.make('n'.repeat(96), { metadata })
-      await town.settled(first.start())
-      const others = Array.from({ length: 6 }, (_, index) =>
-        town.make(`m${index}`, { metadata, seeds: [first.self.address] }),
-      )
-      await town.settled(Promise.all(others.map((cluster) => cluster.start())))
-      const stranger = await town.stranger()
-      const sent = stranger.send(addressOf(first), HELLO, ...others.slice(0, stale).map(staleClaim))
-      await town.run(20_000)
-      expect(stranger.inbox.length).toBeGreaterThan(0)
-      expect(stranger.caughtBytes).toBeLessThanOrEqual(3 * sent)
-    },
-  )
+  it.each([0, 1, 2, 3, 6])('A1 draws at most three times the bytes of a hello with %i of them, however long names are', async (stale) => {
+    const town = new Town()
+    const first = town.make('n'.repeat(96), { metadata })
+    await town.settled(first.start())
+    const others = Array.from({ length: 6 }, (_, index) => town.make(`m${index}`, { metadata, seeds: [first.self.address] }))
+    await town.settled(Promise.all(others.map((cluster) => cluster.start())))
+    const stranger = await town.stranger()
+    const sent = stranger.send(addressOf(first), HELLO, ...others.slice(0, stale).map(staleClaim))
+    await town.run(20_000)
+    expect(stranger.inbox.length).toBeGreaterThan(0)
+    expect(stranger.caughtBytes).toBeLessThanOrEqual(3 * sent)
+  })
 
   it('A2 is sent no list for a cookie that it made up', async () => {
     const town = new Town()
@@ -179,9 +139,7 @@ describe('A3 A request to probe in another’s stead', () => {
     stranger.send(addressOf(first), pingReqFor(second.self, addressOf(second)))
     const counts = [await town.packetsIn(20_000, [first, second]), stranger.inbox.length]
     expect(counts).toEqual([3, 1])
-    expect(stranger.inbox[0]).toMatchObject({
-      packet: { message: { kind: 'ack', sequence: 7, relayed: { name: 'm1' } } },
-    })
+    expect(stranger.inbox[0]).toMatchObject({ packet: { message: { kind: 'ack', sequence: 7, relayed: { name: 'm1' } } } })
   })
 
   it('for a life that does not answer draws one ping, and nothing else', async () => {
@@ -206,36 +164,27 @@ describe('A4 50,000 claims that somebody failed', () => {
   const CLAIMS = 50_000
   const A_DATAGRAM = 25
 
-  it.runIf(IS_FULL)(
-    'of whom nobody has heard leave hardly anything to be passed on, and the members as they were',
-    async () => {
-      const town = new Town()
-      const members = await town.members(3)
-      const [first] = members
-      const stranger = await town.stranger()
-      const depths: number[] = []
-      for (let done = 0; done < CLAIMS; done += A_DATAGRAM) {
-        const claims = Array.from({ length: A_DATAGRAM }, (_, index) =>
-          update(`ghost${done + index}`, { state: 'failed' }),
-        )
-        stranger.gossip(addressOf(first), ...claims)
-        if (done % 5000 !== 0) continue
-        await town.run(5)
-        depths.push(...members.map((cluster) => cluster.stats().queues.updates))
-      }
-      await town.run(1000)
+  it.runIf(IS_FULL)('of whom nobody has heard leave hardly anything to be passed on, and the members as they were', async () => {
+    const town = new Town()
+    const members = await town.members(3)
+    const [first] = members
+    const stranger = await town.stranger()
+    const depths: number[] = []
+    for (let done = 0; done < CLAIMS; done += A_DATAGRAM) {
+      const claims = Array.from({ length: A_DATAGRAM }, (_, index) => update(`ghost${done + index}`, { state: 'failed' }))
+      stranger.gossip(addressOf(first), ...claims)
+      if (done % 5000 !== 0) continue
+      await town.run(5)
       depths.push(...members.map((cluster) => cluster.stats().queues.updates))
-      expect(first.stats().received.accepted).toBeGreaterThan(CLAIMS / A_DATAGRAM)
-      expect(Math.max(...depths)).toBeLessThan(100)
-      for (const cluster of members) {
-        expect(cluster.members().map(({ name, state }) => `${name} ${state}`)).toEqual([
-          'm0 alive',
-          'm1 alive',
-          'm2 alive',
-        ])
-      }
-    },
-  )
+    }
+    await town.run(1000)
+    depths.push(...members.map((cluster) => cluster.stats().queues.updates))
+    expect(first.stats().received.accepted).toBeGreaterThan(CLAIMS / A_DATAGRAM)
+    expect(Math.max(...depths)).toBeLessThan(100)
+    for (const cluster of members) {
+      expect(cluster.members().map(({ name, state }) => `${name} ${state}`)).toEqual(['m0 alive', 'm1 alive', 'm2 alive'])
+    }
+  })
 })
 
 describe('A5 A seed that does not mean well', () => {
@@ -253,23 +202,17 @@ describe('A5 A seed that does not mean well', () => {
     ['gives no page at all', () => {}],
     ['gives pages that go nowhere', (want, send) => send(want.after, want.after, 1)],
     ['gives pages that begin at the start again', (want, send) => send(want.after, '', 1)],
-    [
-      'gives pages that go backwards',
-      (want, send) => send(want.after, ordered[Math.max(0, placeOf(want.after) - 5)] as string, 1),
-    ],
+    ['gives pages that go backwards', (want, send) => send(want.after, ordered[Math.max(0, placeOf(want.after) - 5)] as string, 1)],
     ['gives the same page for ever', (_want, send) => send('', ordered[0] as string, 1)],
-    [
-      'gives full pages without end',
-      (want, send) => {
-        let after = want.after
-        for (let page = 0; page < want.credit; page++) {
-          const through = ordered[placeOf(after)]
-          if (through === undefined) return
-          send(after, through, 30)
-          after = through
-        }
-      },
-    ],
+    ['gives full pages without end', (want, send) => {
+      let after = want.after
+      for (let page = 0; page < want.credit; page++) {
+        const through = ordered[placeOf(after)]
+        if (through === undefined) return
+        send(after, through, 30)
+        after = through
+      }
+    }],
   ]
 
   function pretendToBeASeed(stranger: Stranger, answer: Answer): void {
@@ -280,11 +223,7 @@ describe('A5 A seed that does not mean well', () => {
         const { nonce: asked } = message
         answer(message, (after, through, records) => {
           const page: Message = { kind: 'page', nonce: asked, after, through, last: false }
-          stranger.sendEncoded(
-            from,
-            page,
-            Array.from({ length: records }, () => record),
-          )
+          stranger.sendEncoded(from, page, Array.from({ length: records }, () => record))
         })
       }
     }
@@ -295,15 +234,10 @@ describe('A5 A seed that does not mean well', () => {
     const [first] = await town.members(2)
     const stranger = await town.stranger()
     pretendToBeASeed(stranger, answer)
-    const newcomer = town.make('x', {
-      seeds: [`${stranger.address.host}:${stranger.address.port}`, first.self.address],
-    })
+    const newcomer = town.make('x', { seeds: [`${stranger.address.host}:${stranger.address.port}`, first.self.address] })
     // The bad one is the quicker one, and so the first whose list is asked for.
     const { network } = town.world
-    for (const [name, latencyMs] of [
-      ['m0', 60],
-      ['stranger', 20],
-    ] as const) {
+    for (const [name, latencyMs] of [['m0', 60], ['stranger', 20]] as const) {
       network.link(network.named(name) as Machine, network.named('x') as Machine, { latencyMs })
     }
     expect(await town.settled(newcomer.start({ joinTimeoutMs: 5000 }))).toEqual({ joined: true, size: 3 })
@@ -329,11 +263,7 @@ describe('R2 A list of the largest records', () => {
     tail.set([0x94, 0, 0xcd, 0x01, 0x3f, 0xc0, 0xc4, TAIL_LIMIT - 8])
     // Every fourth is as large as can be, the others leave all kinds of room on a page.
     const records = names.map((name, index): Update => {
-      const known = claim(name, {
-        state: index % 4 === 0 ? 'suspect' : 'alive',
-        metadata: textOf(index % 4 === 0 ? 509 : 12 * index),
-        address: { ...address, port: address.port - index },
-      })
+      const known = claim(name, { state: index % 4 === 0 ? 'suspect' : 'alive', metadata: textOf(index % 4 === 0 ? 509 : 12 * index), address: { ...address, port: address.port - index } })
       return { claim: { ...known, tail }, accuser: index % 4 === 0 ? longest('accuser') : undefined, refused: false }
     })
     expect(Math.max(...records.map((each) => CODEC.encodeUpdate(each).length))).toBeGreaterThan(UPDATE_LIMIT - 12)
@@ -341,32 +271,22 @@ describe('R2 A list of the largest records', () => {
     const stranger = await town.stranger()
     const inOrder = records.toSorted((one, other) => compareNames(one.claim.name, other.claim.name))
     stranger.whenCaught = ({ packet: { message }, from }) => {
-      if (message.kind === 'hello')
-        stranger.send(from, { kind: 'challenge', nonce: message.nonce, cookie: new Uint8Array(16), digest: NO_DIGEST })
+      if (message.kind === 'hello') stranger.send(from, { kind: 'challenge', nonce: message.nonce, cookie: new Uint8Array(16), digest: NO_DIGEST })
       if (message.kind !== 'want') return
       const done = inOrder.findIndex((each) => each.claim.name === message.after) + 1
       for (const [index, each] of inOrder.entries()) {
         if (index < done || index >= done + message.credit) continue
         const after = inOrder[index - 1]?.claim.name ?? ''
-        stranger.send(
-          from,
-          { kind: 'page', nonce: message.nonce, after, through: each.claim.name, last: each === inOrder.at(-1) },
-          each,
-        )
+        stranger.send(from, { kind: 'page', nonce: message.nonce, after, through: each.claim.name, last: each === inOrder.at(-1) }, each)
       }
     }
     const first = town.make(longest('m0'), { seeds: [`${stranger.address.host}:${stranger.address.port}`] }, 'm0')
     void first.start()
-    await town.settled(
-      first.waitFor((members) => members.length === 31),
-      1000,
-    )
+    await town.settled(first.waitFor((members) => members.length === 31), 1000)
     const newcomer = town.make(longest('x'), { seeds: [first.self.address] }, 'x')
     expect(await town.settled(newcomer.start(), 1000)).toEqual({ joined: true, size: 32 })
     // Suspects are not listed before they answer.
-    expect(newcomer.peers().map(({ name }) => name)).toEqual(
-      [longest('m0'), ...names.filter((_, index) => index % 4 !== 0)].sort(),
-    )
+    expect(newcomer.peers().map(({ name }) => name)).toEqual([longest('m0'), ...names.filter((_, index) => index % 4 !== 0)].sort())
   })
 })
 
@@ -375,13 +295,10 @@ describe('N5 Two lives of a name that met after a partition', () => {
   const cuts: readonly (readonly [string, (network: Network, older: Machine, younger: Machine) => void])[] = [
     ['the older does not reach the younger', (network, older, younger) => network.cut([older], [younger])],
     ['the younger does not reach the older', (network, older, younger) => network.cut([younger], [older])],
-    [
-      'neither reaches the other',
-      (network, older, younger) => {
-        network.cut([older], [younger])
-        network.cut([younger], [older])
-      },
-    ],
+    ['neither reaches the other', (network, older, younger) => {
+      network.cut([older], [younger])
+      network.cut([younger], [older])
+    }],
   ]
 
   const cases = sample([1, 2, 3]).flatMap((seed) => cuts.map(([what, cut]) => [seed, what, cut] as const))
@@ -392,10 +309,7 @@ describe('N5 Two lives of a name that met after a partition', () => {
     const { network } = town.world
     const hosts = members.map((cluster) => network.named(cluster.self.name) as Machine)
     const [older, younger] = [network.add('older'), network.add('younger')]
-    network.partition([
-      [...hosts.slice(0, 2), older],
-      [...hosts.slice(2), younger],
-    ])
+    network.partition([[...hosts.slice(0, 2), older], [...hosts.slice(2), younger]])
     await town.run(30_000)
     const seeds = members.map((cluster) => cluster.self.address)
     const lives: Cluster[] = []

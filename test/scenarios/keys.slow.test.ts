@@ -23,21 +23,9 @@ const [oldKey, newKey] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)
 
 type Step = (keys: Cluster['keys']) => void
 
-const ROTATION: readonly Step[] = [
-  (keys) => keys.add(newKey),
-  (keys) => keys.use(newKey),
-  (keys) => keys.remove(oldKey),
-]
-const TURNING_ON: readonly Step[] = [
-  (keys) => keys.add(oldKey),
-  (keys) => keys.setSealing('send'),
-  (keys) => keys.setSealing('require'),
-]
-const TURNING_OFF: readonly Step[] = [
-  (keys) => keys.setSealing('send'),
-  (keys) => keys.setSealing('accept'),
-  (keys) => keys.remove(oldKey),
-]
+const ROTATION: readonly Step[] = [(keys) => keys.add(newKey), (keys) => keys.use(newKey), (keys) => keys.remove(oldKey)]
+const TURNING_ON: readonly Step[] = [(keys) => keys.add(oldKey), (keys) => keys.setSealing('send'), (keys) => keys.setSealing('require')]
+const TURNING_OFF: readonly Step[] = [(keys) => keys.setSealing('send'), (keys) => keys.setSealing('accept'), (keys) => keys.remove(oldKey)]
 
 interface Course {
   readonly sim: Simulation
@@ -52,8 +40,7 @@ async function run(sim: Simulation, steps: readonly Step[]): Promise<Course> {
   await sim.run(5_000)
   const diary = new Diary(sim)
   const suspected: string[] = []
-  for (const name of sim.running)
-    sim.cluster(name).on('suspect', (member) => suspected.push(`${name}: ${member.name} at ${sim.now} ms`))
+  for (const name of sim.running) sim.cluster(name).on('suspect', (member) => suspected.push(`${name}: ${member.name} at ${sim.now} ms`))
   const beginMs = sim.now
   const lastMs = beginMs + steps.length * MEMBERS * STEP_MS
   for (const [round, step] of steps.entries()) {
@@ -95,19 +82,11 @@ describe('A rotation of the key across ten members under load, one at a time', (
   })
 
   it.runIf(IS_FULL).each(SEEDS)('loses no member while one packet of ten is lost (seed %i)', async (seed) => {
-    await using sim = new Simulation<undefined, unknown>({
-      seed,
-      members: MEMBERS,
-      options: withOldKey,
-      network: { loss: 0.1 },
-    })
+    await using sim = new Simulation<undefined, unknown>({ seed, members: MEMBERS, options: withOldKey, network: { loss: 0.1 } })
     const { diary } = await run(sim, ROTATION)
     expect(lines(diary.leaves), diary.where).toEqual([])
     await sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
-    expect(
-      sim.running.map((name) => sim.cluster(name).stats().received.dropped.seal),
-      diary.where,
-    ).toEqual(sim.running.map(() => 0))
+    expect(sim.running.map((name) => sim.cluster(name).stats().received.dropped.seal), diary.where).toEqual(sim.running.map(() => 0))
     expectSealed(sim, newKey)
   })
 
@@ -128,14 +107,11 @@ describe('A rotation of the key across ten members under load, one at a time', (
 })
 
 describe('Sealing across ten members under load, one at a time', () => {
-  it.each(SEEDS)(
-    'is turned on, and loses no member, fires no suspect, and refuses no packet (seed %i)',
-    async (seed) => {
-      await using sim = new Simulation<undefined, unknown>({ seed, members: MEMBERS })
-      expectUnharmed(await run(sim, TURNING_ON))
-      expectSealed(sim, oldKey)
-    },
-  )
+  it.each(SEEDS)('is turned on, and loses no member, fires no suspect, and refuses no packet (seed %i)', async (seed) => {
+    await using sim = new Simulation<undefined, unknown>({ seed, members: MEMBERS })
+    expectUnharmed(await run(sim, TURNING_ON))
+    expectSealed(sim, oldKey)
+  })
 
   it('is turned off in the same way', async () => {
     await using sim = new Simulation<undefined, unknown>({ seed: 1, members: MEMBERS, options: withOldKey })
@@ -163,41 +139,21 @@ describe.runIf(IS_FULL)('Two clusters that list each other as seeds', () => {
   it.each<[string, string, (left: boolean) => Partial<ClusterOptions<unknown>>, readonly string[]]>([
     ['tags', 'cluster', (left) => ({ cluster: left ? 'blue' : 'green' }), ['ROLLCALL_CLUSTER']],
     ['keys', 'seal', (left) => ({ keys: [left ? oldKey : newKey] }), ['ROLLCALL_KEY']],
-    [
-      'keys that seal already and take both',
-      'seal',
-      (left) => ({ keys: [left ? oldKey : newKey], sealing: 'send' }),
-      ['ROLLCALL_KEY'],
-    ],
-    [
-      'tags but the same key',
-      'cluster',
-      (left) => ({ cluster: left ? 'blue' : 'green', keys: [oldKey] }),
-      ['ROLLCALL_CLUSTER'],
-    ],
+    ['keys that seal already and take both', 'seal', (left) => ({ keys: [left ? oldKey : newKey], sealing: 'send' }), ['ROLLCALL_KEY']],
+    ['tags but the same key', 'cluster', (left) => ({ cluster: left ? 'blue' : 'green', keys: [oldKey] }), ['ROLLCALL_CLUSTER']],
   ])('with other %s never mix, and both show why: `%s`', async (_, reason, optionsOf, codes) => {
     const options = (name: string): Partial<ClusterOptions<unknown>> => ({ ...optionsOf(isLeft(name)), seeds: both })
     await using sim = new Simulation<undefined, unknown>({ seed: 3, members: 2 * HALF, options })
     const warned = new Map(both.map((name) => [name, new Set<string>()]))
     for (const name of both) sim.cluster(name).on('warning', ({ code }) => void warned.get(name)?.add(code))
     sim.always('nobody sees one of the others', () =>
-      sim.running.every((observer) =>
-        sim
-          .cluster(observer)
-          .members()
-          .every((member) => isLeft(member.name) === isLeft(observer)),
-      ),
-    )
+      sim.running.every((observer) => sim.cluster(observer).members().every((member) => isLeft(member.name) === isLeft(observer))))
     await sim.run(60_000)
     for (const name of sim.running) expect(sim.cluster(name).size).toBe(HALF)
     for (const name of both) {
       const { received } = sim.cluster(name).stats()
       // An encrypted announcement cannot be told from gossip to a previous occupant of the address.
-      expect(
-        Object.entries(received.dropped)
-          .filter(([why, count]) => count > 0 && why !== 'stray')
-          .map(([why]) => why),
-      ).toEqual([reason])
+      expect(Object.entries(received.dropped).filter(([why, count]) => count > 0 && why !== 'stray').map(([why]) => why)).toEqual([reason])
       expect([...(warned.get(name) ?? [])]).toEqual(codes)
     }
   })

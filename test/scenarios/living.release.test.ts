@@ -29,8 +29,7 @@ function nowAndThen(sim: Simulation, everyMs: number, then: (host: string, dice:
 const TROUBLES: Readonly<Record<string, (sim: Simulation) => void>> = {
   'one packet of twenty is lost': (sim) => sim.network({ latencyMs: [0.2, 1], loss: 0.05 }),
   'every fifth packet is lost': (sim) => sim.network({ latencyMs: [0.2, 1], loss: 0.2 }),
-  'somebody stands still for up to two seconds all the time': (sim) =>
-    nowAndThen(sim, 1000, (host, dice) => sim.pause(host, dice.whole(200, 2000))),
+  'somebody stands still for up to two seconds all the time': (sim) => nowAndThen(sim, 1000, (host, dice) => sim.pause(host, dice.whole(200, 2000))),
   'each cannot hear one of the others': (sim) => {
     for (let number = 0; number < MEMBERS; number++) sim.cut([`m${number}`], [`m${(number + 7) % MEMBERS}`])
   },
@@ -67,8 +66,7 @@ class Later extends Task {
 
 function removalsAmong(members: readonly Cluster[]): readonly string[] {
   const removals: string[] = []
-  for (const member of members)
-    member.on('leave', ({ name }, reason) => removals.push(`${member.self.name}: ${name} ${reason}`))
+  for (const member of members) member.on('leave', ({ name }, reason) => removals.push(`${member.self.name}: ${name} ${reason}`))
   return removals
 }
 
@@ -77,47 +75,41 @@ function refutationsOf(members: readonly Cluster[]): number {
 }
 
 describe('S9 No living member is removed', () => {
-  it.each(seeds(SEED_COUNT))(
-    'whose port refuses all that comes for a second, again and again (seed %i)',
-    async (seed) => {
-      const town = new Town(seed)
-      const members = await town.members(MEMBERS)
-      const removals = removalsAmong(members)
-      const dice = new Dice(seed, 'refusing')
-      for (let passedMs = 0; passedMs < LENGTH_MS; passedMs += 5000) {
-        const machine = town.world.network.named(`m${dice.whole(0, MEMBERS - 1)}`) as Machine
-        const listener = machine.listenerAt(DEFAULT_PORT, machine.address)
-        if (listener === undefined) throw new Error(`${machine.name} does not listen`)
-        machine.release(DEFAULT_PORT, listener)
-        await town.run(1000)
-        machine.listen('0.0.0.0', DEFAULT_PORT, listener)
-        await town.run(4000)
-      }
-      expect(removals).toEqual([])
-      expect(refutationsOf(members)).toBeGreaterThan(0)
-    },
-  )
+  it.each(seeds(SEED_COUNT))('whose port refuses all that comes for a second, again and again (seed %i)', async (seed) => {
+    const town = new Town(seed)
+    const members = await town.members(MEMBERS)
+    const removals = removalsAmong(members)
+    const dice = new Dice(seed, 'refusing')
+    for (let passedMs = 0; passedMs < LENGTH_MS; passedMs += 5000) {
+      const machine = town.world.network.named(`m${dice.whole(0, MEMBERS - 1)}`) as Machine
+      const listener = machine.listenerAt(DEFAULT_PORT, machine.address)
+      if (listener === undefined) throw new Error(`${machine.name} does not listen`)
+      machine.release(DEFAULT_PORT, listener)
+      await town.run(1000)
+      machine.listen('0.0.0.0', DEFAULT_PORT, listener)
+      await town.run(4000)
+    }
+    expect(removals).toEqual([])
+    expect(refutationsOf(members)).toBeGreaterThan(0)
+  })
 
-  it.each(seeds(SEED_COUNT))(
-    'if somebody forges a refusal of each connected ping, and one packet of twenty is lost (seed %i)',
-    async (seed) => {
-      const town = new Town(seed)
-      const members = await town.members(MEMBERS)
-      const removals = removalsAmong(members)
-      const { network, scheduler } = town.world
-      const send = network.send.bind(network)
-      let forged = 0
-      network.send = (from, bound, to, bytes, refused) => {
-        if (refused !== undefined) {
-          forged++
-          scheduler.schedule(new Later(refused), scheduler.nowMs + 0.1)
-        }
-        return send(from, bound, to, bytes, refused)
+  it.each(seeds(SEED_COUNT))('if somebody forges a refusal of each connected ping, and one packet of twenty is lost (seed %i)', async (seed) => {
+    const town = new Town(seed)
+    const members = await town.members(MEMBERS)
+    const removals = removalsAmong(members)
+    const { network, scheduler } = town.world
+    const send = network.send.bind(network)
+    let forged = 0
+    network.send = (from, bound, to, bytes, refused) => {
+      if (refused !== undefined) {
+        forged++
+        scheduler.schedule(new Later(refused), scheduler.nowMs + 0.1)
       }
-      network.linkAll({ latencyMs: [0.2, 1], loss: 0.05 })
-      await town.run(LENGTH_MS / 3)
-      expect(removals).toEqual([])
-      expect(forged).toBeGreaterThan(0)
-    },
-  )
+      return send(from, bound, to, bytes, refused)
+    }
+    network.linkAll({ latencyMs: [0.2, 1], loss: 0.05 })
+    await town.run(LENGTH_MS / 3)
+    expect(removals).toEqual([])
+    expect(forged).toBeGreaterThan(0)
+  })
 })

@@ -20,9 +20,7 @@ type Said = Parameters<DatagramCodec['encode']>[0]['message']
 type Item = Extract<Said, { kind: 'broadcast' }>['items'][number]
 
 /** Members that all see one another, and what each of their services has heard, as `m2 hears "text"`. */
-async function talking(
-  members: number,
-): Promise<{ readonly sim: Simulation; readonly heard: string[]; readonly stranger: Stranger }> {
+async function talking(members: number): Promise<{ readonly sim: Simulation; readonly heard: string[]; readonly stranger: Stranger }> {
   const sim = new Simulation({ seed: 1, members, checks: false })
   const heard: string[] = []
   await sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
@@ -48,17 +46,11 @@ function sayAsOutsider(stranger: Stranger, to: string, message: Said): void {
 
 function broadcasts(sim: Simulation, stranger: Stranger, to: string, items: readonly Item[]): void {
   for (let index = 0; index < items.length; index += ITEMS) {
-    say(sim, stranger, to, 'm2', {
-      kind: 'broadcast',
-      targetInstance: sim.cluster(to).self.instance,
-      items: items.slice(index, index + ITEMS),
-      hasMore: false,
-    })
+    say(sim, stranger, to, 'm2', { kind: 'broadcast', targetInstance: sim.cluster(to).self.instance, items: items.slice(index, index + ITEMS), hasMore: false })
   }
 }
 
-const count = <Value>(length: number, make: (index: number) => Value): Value[] =>
-  Array.from({ length }, (_, index) => make(index))
+const count = <Value>(length: number, make: (index: number) => Value): Value[] => Array.from({ length }, (_, index) => make(index))
 
 describe('A member that leaves right after it has said something to all', () => {
   it.each([2, 3, 6])('is heard by all of %i first', async (members) => {
@@ -72,75 +64,39 @@ describe('A member that leaves right after it has said something to all', () => 
 })
 
 describe('M3 Who makes up broadcasts of a member', () => {
-  const itemOf = (sim: Simulation, number: number, ageMs = 0): Item => ({
-    name: 'm1',
-    instance: sim.cluster('m1').self.instance,
-    number,
-    ageMs,
-    asks: false,
-    data: NOTHING,
-  })
-  const allHear = (text: string): readonly string[] =>
-    ['m0', 'm2', 'm3', 'm4', 'm5'].map((name) => `${name} hears "${text}"`)
+  const itemOf = (sim: Simulation, number: number, ageMs = 0): Item => ({ name: 'm1', instance: sim.cluster('m1').self.instance, number, ageMs, asks: false, data: NOTHING })
+  const allHear = (text: string): readonly string[] => ['m0', 'm2', 'm3', 'm4', 'm5'].map((name) => `${name} hears "${text}"`)
 
   it('does not silence it by numbers far ahead', async () => {
     const { sim, heard, stranger } = await talking(6)
     void sim.cluster('m1').broadcast('before')
     await sim.run(100)
-    broadcasts(
-      sim,
-      stranger,
-      'm0',
-      count(80, (index) => itemOf(sim, 4_000_000_000 + 2 * index)),
-    )
+    broadcasts(sim, stranger, 'm0', count(80, (index) => itemOf(sim, 4_000_000_000 + 2 * index)))
     await sim.run(1000)
     void sim.cluster('m1').broadcast('after')
     await sim.run(5000)
     expect([...heard].sort()).toEqual([...allHear('before'), ...allHear('after')].sort())
   })
 
-  it.each([
-    ['all hear of them', 0],
-    ['one member alone hears of them', 119_999],
-  ])(
-    'does not silence it for longer than some seconds by the numbers that it is about to use: %s',
-    async (_, ageMs) => {
-      const { sim, heard, stranger } = await talking(6)
-      broadcasts(
-        sim,
-        stranger,
-        'm0',
-        count(400, (index) => itemOf(sim, index + 1, ageMs)),
-      )
-      await sim.run(1000)
-      void sim.cluster('m1').broadcast('lost, perhaps')
-      await sim.run(15_000)
-      heard.length = 0
-      void sim.cluster('m1').broadcast('after')
-      await sim.run(5000)
-      expect([...heard].sort()).toEqual(allHear('after'))
-    },
-  )
+  it.each([['all hear of them', 0], ['one member alone hears of them', 119_999]])('does not silence it for longer than some seconds by the numbers that it is about to use: %s', async (_, ageMs) => {
+    const { sim, heard, stranger } = await talking(6)
+    broadcasts(sim, stranger, 'm0', count(400, (index) => itemOf(sim, index + 1, ageMs)))
+    await sim.run(1000)
+    void sim.cluster('m1').broadcast('lost, perhaps')
+    await sim.run(15_000)
+    heard.length = 0
+    void sim.cluster('m1').broadcast('after')
+    await sim.run(5000)
+    expect([...heard].sort()).toEqual(allHear('after'))
+  })
 })
 
 describe('M3 Who made up old broadcasts of a member', () => {
-  const cases = [
-    ['all others hear', 1],
-    ['all others hear every other number', 2],
-    ['one hears', 1],
-    ['one hears every other number', 2],
-  ] as const
+  const cases = [['all others hear', 1], ['all others hear every other number', 2], ['one hears', 1], ['one hears every other number', 2]] as const
 
   it.each(cases)('has none of those lost that it says later: %s', async (who, step) => {
     const { sim, heard, stranger } = await talking(6)
-    const items = count(30, (index): Item => ({
-      name: 'm1',
-      instance: sim.cluster('m1').self.instance,
-      number: 1 + step * index,
-      ageMs: 119_999,
-      asks: false,
-      data: NOTHING,
-    }))
+    const items = count(30, (index): Item => ({ name: 'm1', instance: sim.cluster('m1').self.instance, number: 1 + step * index, ageMs: 119_999, asks: false, data: NOTHING }))
     for (const name of who.startsWith('all') ? ['m0', 'm3', 'm4', 'm5'] : ['m4']) broadcasts(sim, stranger, name, items)
     await sim.run(60_000)
     for (let said = 0; said < 40; said++) {
@@ -154,14 +110,7 @@ describe('M3 Who made up old broadcasts of a member', () => {
   it('nor of what it says at once, if their numbers are far ahead', async () => {
     const { sim, heard, stranger } = await talking(6)
     for (const first of [4_000_000_000, 4_000_000_070]) {
-      const items = count(35, (index): Item => ({
-        name: 'm1',
-        instance: sim.cluster('m1').self.instance,
-        number: first + 2 * index,
-        ageMs: 0,
-        asks: false,
-        data: NOTHING,
-      }))
+      const items = count(35, (index): Item => ({ name: 'm1', instance: sim.cluster('m1').self.instance, number: first + 2 * index, ageMs: 0, asks: false, data: NOTHING }))
       for (const name of ['m0', 'm2', 'm3', 'm4', 'm5']) broadcasts(sim, stranger, name, items)
     }
     await sim.run(2000)
@@ -180,14 +129,7 @@ describe('M3 Who made up old broadcasts of a member', () => {
     const before = stranger.sent.bytes
     const tape = stranger.record({ to: ['m1'] })
     for (let round = 0; round < 10; round++) {
-      const items = count(40, (index): Item => ({
-        name: 'm1',
-        instance,
-        number: 1 + 40 * round + index,
-        ageMs: 112_000,
-        asks: false,
-        data: NOTHING,
-      }))
+      const items = count(40, (index): Item => ({ name: 'm1', instance, number: 1 + 40 * round + index, ageMs: 112_000, asks: false, data: NOTHING }))
       for (const name of ['m0', 'm3', 'm4', 'm5']) broadcasts(sim, stranger, name, items)
       await sim.run(1000)
     }
@@ -197,20 +139,11 @@ describe('M3 Who made up old broadcasts of a member', () => {
   it('has no answers given to its next question that are none', async () => {
     const { sim, stranger } = await talking(6)
     for (const name of sim.running) sim.cluster(name).on('message', ({ data, reply }) => reply(`${data}!`))
-    const forged: Item = {
-      name: 'm1',
-      instance: sim.cluster('m1').self.instance,
-      number: 1,
-      ageMs: 119_999,
-      asks: true,
-      data: NOTHING,
-    }
+    const forged: Item = { name: 'm1', instance: sim.cluster('m1').self.instance, number: 1, ageMs: 119_999, asks: true, data: NOTHING }
     for (const name of ['m0', 'm3', 'm4', 'm5']) broadcasts(sim, stranger, name, [forged])
     await sim.run(60_000)
     const answers: unknown[] = []
-    const all = (async () => {
-      for await (const { data } of sim.cluster('m1').askAll('ready')) answers.push(data)
-    })()
+    const all = (async () => { for await (const { data } of sim.cluster('m1').askAll('ready')) answers.push(data) })()
     await sim.run(2000)
     await all
     expect(answers).toEqual(count(5, () => 'ready!'))
@@ -218,10 +151,7 @@ describe('M3 Who made up old broadcasts of a member', () => {
 })
 
 describe.runIf(IS_FULL)('M3 Who makes up lives that broadcast', () => {
-  it.each([
-    ['has others hear again what they have heard', 120_000],
-    ['drives out what somebody has missed', 0],
-  ])('never %s', async (_, ageMs) => {
+  it.each([['has others hear again what they have heard', 120_000], ['drives out what somebody has missed', 0]])('never %s', async (_, ageMs) => {
     const { sim, heard, stranger } = await talking(6)
     const others = ['m0', 'm1', 'm2', 'm3', 'm4']
     for (const name of others) sim.link(name, 'm5', { loss: 1 })
@@ -229,14 +159,7 @@ describe.runIf(IS_FULL)('M3 Who makes up lives that broadcast', () => {
     await sim.run(1000)
     expect(heard).toHaveLength(4)
     let made = 0
-    const item = (): Item => ({
-      name: 'x',
-      instance: (++made).toString(16).padStart(16, '0'),
-      number: 1,
-      ageMs,
-      asks: false,
-      data: NOTHING,
-    })
+    const item = (): Item => ({ name: 'x', instance: (++made).toString(16).padStart(16, '0'), number: 1, ageMs, asks: false, data: NOTHING })
     for (const name of ageMs === 0 ? others : ['m0']) broadcasts(sim, stranger, name, count(SPEAKERS_LIMIT + 1, item))
     await sim.run(1000)
     for (const name of others) sim.link(name, 'm5', { loss: 0 })
@@ -251,30 +174,12 @@ describe('M2 Who says what it has heard', () => {
     const { instance } = sim.cluster('m1').self
     for (let number = 1; number <= 2 * RANGES_PULLED + 4; number++) void sim.cluster('m1').broadcast(null)
     await sim.run(1000)
-    const lives = [
-      { instance, ranges: count(RANGES_PULLED + 2, (index) => 2 * index + 1).flatMap((odd) => [odd, odd]) },
-    ]
-    const padded = [
-      ...lives,
-      ...count(25, (index) => ({ instance: index.toString(16).padStart(16, '0'), ranges: [1, 1, 3, 3] })),
-    ]
-    sayAsOutsider(stranger, 'm0', {
-      kind: 'heard',
-      forMs: 120_000,
-      behind: '0'.repeat(16),
-      through: 'f'.repeat(16),
-      lives: padded,
-      opens: false,
-      pull: PULL,
-    })
+    const lives = [{ instance, ranges: count(RANGES_PULLED + 2, (index) => 2 * index + 1).flatMap((odd) => [odd, odd]) }]
+    const padded = [...lives, ...count(25, (index) => ({ instance: index.toString(16).padStart(16, '0'), ranges: [1, 1, 3, 3] }))]
+    sayAsOutsider(stranger, 'm0', { kind: 'heard', forMs: 120_000, behind: '0'.repeat(16), through: 'f'.repeat(16), lives: padded, opens: false, pull: PULL })
     await sim.run(10)
-    const told = stranger.inbox.datagrams
-      .map(({ bytes }) => CODEC.decode(bytes))
-      .flatMap((read) => (read.ok && read.packet.message.kind === 'broadcast' ? read.packet.message.items : []))
-    expect(told.map(({ number }) => number)).toEqual([
-      ...count(RANGES_PULLED, (index) => 2 * index + 2),
-      ...count(4, (index) => 2 * RANGES_PULLED + 1 + index),
-    ])
+    const told = stranger.inbox.datagrams.map(({ bytes }) => CODEC.decode(bytes)).flatMap((read) => (read.ok && read.packet.message.kind === 'broadcast' ? read.packet.message.items : []))
+    expect(told.map(({ number }) => number)).toEqual([...count(RANGES_PULLED, (index) => 2 * index + 2), ...count(4, (index) => 2 * RANGES_PULLED + 1 + index)])
   })
 
   it('is read so many times a second, even if nothing is missing, as that takes a look at all that is kept', async () => {
@@ -283,15 +188,7 @@ describe('M2 Who says what it has heard', () => {
     void sim.cluster('m1').broadcast(null)
     await sim.run(1000)
     const says = (ranges: readonly number[]): void =>
-      sayAsOutsider(stranger, 'm0', {
-        kind: 'heard',
-        forMs: 120_000,
-        behind: '0'.repeat(16),
-        through: 'f'.repeat(16),
-        lives: [{ instance, ranges }],
-        opens: true,
-        pull: PULL,
-      })
+      sayAsOutsider(stranger, 'm0', { kind: 'heard', forMs: 120_000, behind: '0'.repeat(16), through: 'f'.repeat(16), lives: [{ instance, ranges }], opens: true, pull: PULL })
     for (let times = 0; times < COMPARED_PER_SECOND; times++) says([1, 1])
     says([])
     await sim.run(5)
@@ -315,23 +212,9 @@ describe('A1 Who speaks for a member from the address of somebody else', () => {
     for (let round = 0; round < 100; round++) {
       const said: readonly Said[] = [
         { kind: 'broadcast', targetInstance, items: [], hasMore: true },
-        {
-          kind: 'heard',
-          forMs: 120_000,
-          behind,
-          through,
-          lives: [
-            { instance: targetInstance, ranges: [] },
-            { instance: through, ranges: [1, 1] },
-          ],
-          opens: true,
-          pull: PULL,
-        },
+        { kind: 'heard', forMs: 120_000, behind, through, lives: [{ instance: targetInstance, ranges: [] }, { instance: through, ranges: [1, 1] }], opens: true, pull: PULL },
       ]
-      for (const message of said)
-        stranger.send('m0', CODEC.encode({ sender: { name, instance, incarnation }, message }), {
-          from: victim.address,
-        })
+      for (const message of said) stranger.send('m0', CODEC.encode({ sender: { name, instance, incarnation }, message }), { from: victim.address })
       await sim.run(20)
     }
     expect(victim.inbox.bytes).toBeLessThanOrEqual(3 * stranger.sent.bytes)
@@ -341,22 +224,8 @@ describe('A1 Who speaks for a member from the address of somebody else', () => {
 describe('N6 Who makes up a clone of a member while its service speaks', () => {
   const clone = (sim: Simulation, stranger: Stranger, name: string): void => {
     const { instance, incarnation, host, port } = sim.cluster(name).self
-    const claim = {
-      name,
-      instance,
-      incarnation: incarnation + 1,
-      state: 'alive',
-      address: { host, port },
-      metadata: Uint8Array.of(1),
-    } as const
-    stranger.send(
-      name,
-      CODEC.encode({
-        sender: { name: 'x', instance: 'f'.repeat(16), incarnation: 1 },
-        message: { kind: 'gossip' },
-        updates: [{ claim }],
-      }),
-    )
+    const claim = { name, instance, incarnation: incarnation + 1, state: 'alive', address: { host, port }, metadata: Uint8Array.of(1) } as const
+    stranger.send(name, CODEC.encode({ sender: { name: 'x', instance: 'f'.repeat(16), incarnation: 1 }, message: { kind: 'gossip' }, updates: [{ claim }] }))
   }
 
   it('does not silence it', async () => {
@@ -374,10 +243,7 @@ describe('N6 Who makes up a clone of a member while its service speaks', () => {
 
   it('does not have others hear its question twice', async () => {
     const { sim, heard, stranger } = await talking(4)
-    void sim
-      .cluster('m1')
-      .ask('m0', 'pay', { timeoutMs: 5000 })
-      .catch(() => {})
+    void sim.cluster('m1').ask('m0', 'pay', { timeoutMs: 5000 }).catch(() => {})
     await sim.run(50)
     clone(sim, stranger, 'm1')
     await sim.run(5000)

@@ -30,12 +30,8 @@ function damaged(random: Random, bytes: Uint8Array): Uint8Array {
 function essence(clusters: readonly Cluster[]): readonly string[] {
   return clusters.flatMap((cluster) => [
     `${cluster.self.name} holds ${cluster.keys.fingerprints.join()}`,
-    ...cluster
-      .members()
-      .map(
-        ({ name, instance, incarnation, address, state }) =>
-          `${cluster.self.name} sees ${name} ${instance} ${incarnation} at ${address} ${state}`,
-      ),
+    ...cluster.members().map(({ name, instance, incarnation, address, state }) =>
+      `${cluster.self.name} sees ${name} ${instance} ${incarnation} at ${address} ${state}`),
   ])
 }
 
@@ -46,46 +42,38 @@ function sumsAgree(cluster: Cluster): boolean {
 
 describe('Ten thousand datagrams of noise', () => {
   it.each([
-    [1, 'as it is', {}],
-    [2, 'as it is', {}],
-    [3, 'sealed', { keys: [KEY] }],
-  ] as const)(
-    'keep no joiner out and change nothing, and each is in exactly one counter (seed %i, %s)',
-    async (seed, _, options) => {
-      const random = seeded(seed)
-      const town = new Town(seed)
-      const heard: Uint8Array[] = []
-      let listens = true
-      town.world.network.watch((_from, _to, bytes) => void (listens && heard.push(Uint8Array.from(bytes))))
-      const members = await town.members(5, options)
-      await town.run(20_000)
-      listens = false
-      const before = essence(members)
-      const stranger: Stranger = await town.stranger()
-      stranger.isDeaf = true
-      const joiner = town.make('joiner', { ...options, seeds: [members[0].self.address] })
-      const start = joiner.start()
-      const targets = (): readonly Cluster[] => [...members, joiner]
-      for (let sent = 0; sent < OF_EACH_KIND; sent++) {
-        const target = targets()[below(random, 6)] as Cluster
-        const to = target.state === 'starting' && target.self.port === 0 ? addressOf(members[0]) : addressOf(target)
-        stranger.sendBytes(to, noise(random))
-        stranger.sendBytes(to, damaged(random, heard[below(random, heard.length)] as Uint8Array))
-        await town.run(0.4)
-      }
-      await town.settled(start)
-      await town.run(20_000)
-      expect(joiner.members().map(({ name }) => name)).toEqual(['joiner', 'm0', 'm1', 'm2', 'm3', 'm4'])
-      expect(essence(members).filter((line) => !line.includes('joiner'))).toEqual(before)
-      for (const cluster of targets()) expect(sumsAgree(cluster)).toBe(true)
-      const { delivered } = town.world.network.counters
-      const received = targets().reduce((sum, cluster) => sum + cluster.stats().received.packets, stranger.heard)
-      expect(received).toBe(delivered)
-      const dropped = targets().reduce(
-        (sum, cluster) => sum + cluster.stats().received.packets - cluster.stats().received.accepted,
-        0,
-      )
-      expect(dropped).toBeGreaterThan(OF_EACH_KIND)
-    },
-  )
+    [1, 'as it is', {}], [2, 'as it is', {}], [3, 'sealed', { keys: [KEY] }],
+  ] as const)('keep no joiner out and change nothing, and each is in exactly one counter (seed %i, %s)', async (seed, _, options) => {
+    const random = seeded(seed)
+    const town = new Town(seed)
+    const heard: Uint8Array[] = []
+    let listens = true
+    town.world.network.watch((_from, _to, bytes) => void (listens && heard.push(Uint8Array.from(bytes))))
+    const members = await town.members(5, options)
+    await town.run(20_000)
+    listens = false
+    const before = essence(members)
+    const stranger: Stranger = await town.stranger()
+    stranger.isDeaf = true
+    const joiner = town.make('joiner', { ...options, seeds: [members[0].self.address] })
+    const start = joiner.start()
+    const targets = (): readonly Cluster[] => [...members, joiner]
+    for (let sent = 0; sent < OF_EACH_KIND; sent++) {
+      const target = targets()[below(random, 6)] as Cluster
+      const to = target.state === 'starting' && target.self.port === 0 ? addressOf(members[0]) : addressOf(target)
+      stranger.sendBytes(to, noise(random))
+      stranger.sendBytes(to, damaged(random, heard[below(random, heard.length)] as Uint8Array))
+      await town.run(0.4)
+    }
+    await town.settled(start)
+    await town.run(20_000)
+    expect(joiner.members().map(({ name }) => name)).toEqual(['joiner', 'm0', 'm1', 'm2', 'm3', 'm4'])
+    expect(essence(members).filter((line) => !line.includes('joiner'))).toEqual(before)
+    for (const cluster of targets()) expect(sumsAgree(cluster)).toBe(true)
+    const { delivered } = town.world.network.counters
+    const received = targets().reduce((sum, cluster) => sum + cluster.stats().received.packets, stranger.heard)
+    expect(received).toBe(delivered)
+    const dropped = targets().reduce((sum, cluster) => sum + cluster.stats().received.packets - cluster.stats().received.accepted, 0)
+    expect(dropped).toBeGreaterThan(OF_EACH_KIND)
+  })
 })

@@ -12,14 +12,7 @@ function plain(of: Update['claim']): Update {
 }
 
 /** So many members whose only seed has left, and a stranger. */
-async function seedless(
-  count: number,
-  options?: Parameters<Town['members']>[1],
-): Promise<{
-  readonly town: Town
-  readonly members: readonly Cluster[]
-  readonly stranger: Awaited<ReturnType<Town['stranger']>>
-}> {
+async function seedless(count: number, options?: Parameters<Town['members']>[1]): Promise<{ readonly town: Town; readonly members: readonly Cluster[]; readonly stranger: Awaited<ReturnType<Town['stranger']>> }> {
   const town = new Town()
   const [seed, ...members] = await town.members(1 + count, options)
   await town.settled(seed.leave())
@@ -29,17 +22,12 @@ async function seedless(
 
 /** What is claimed of all members but one. */
 function ofOthers(members: readonly Cluster[], to: Cluster, change: Parameters<typeof claimOf>[1]): readonly Update[] {
-  return members
-    .filter((member) => member !== to)
-    .map((of) => plain(claimOf(of, { incarnation: (of.self.incarnation + 1) as Incarnation, ...change })))
+  return members.filter((member) => member !== to).map((of) => plain(claimOf(of, { incarnation: (of.self.incarnation + 1) as Incarnation, ...change })))
 }
 
 function expectWhole(members: readonly Cluster[]): void {
   const lives = members.map(({ self: { name, instance } }) => `${name} ${instance}`).sort()
-  for (const { state, members: list } of members.map((cluster) => ({
-    state: cluster.state,
-    members: cluster.members(),
-  }))) {
+  for (const { state, members: list } of members.map((cluster) => ({ state: cluster.state, members: cluster.members() }))) {
     expect([state, list.map(({ name, instance }) => `${name} ${instance}`).sort()]).toEqual(['running', lives])
   }
 }
@@ -74,17 +62,10 @@ describe('D5 One who says to each member that all others have left', () => {
     ['though they say much of themselves', false, 'x'.repeat(450)],
   ])('keeps them apart for a moment at most, though there is no seed any more: %s', async (_, isOther, metadata) => {
     const { town, members, stranger } = await seedless(7, { metadata })
-    const claims = members.map((member, index) =>
-      plain(
-        claimOf(member, {
-          state: 'left',
-          incarnation: (member.self.incarnation + 1) as Incarnation,
-          ...(isOther && { instance: `bad000000000000${index}` as Instance }),
-        }),
-      ),
-    )
-    for (const to of members)
-      stranger.gossip(addressOf(to), ...claims.filter(({ claim: { name } }) => name !== to.self.name))
+    const claims = members.map((member, index) => plain(claimOf(member, {
+      state: 'left', incarnation: (member.self.incarnation + 1) as Incarnation, ...(isOther && { instance: `bad000000000000${index}` as Instance }),
+    })))
+    for (const to of members) stranger.gossip(addressOf(to), ...claims.filter(({ claim: { name } }) => name !== to.self.name))
     await town.run(1000)
     expectWhole(members)
   })
@@ -96,21 +77,16 @@ describe('D5 One who says to each half that the other has left, by numbers for w
     const place = ({ self: { name } }: Cluster): number => hashText(name)
     for (const [index, to] of members.entries()) {
       const list = [...members].sort((a, b) => place(a) - place(b))
-      const others = members
-        .filter((_, other) => other < 8 !== index < 8)
-        .map((of) => {
-          list.splice(list.indexOf(of), 1)
-          const isWitness = (incarnation: number): boolean => {
-            const first = Math.max(
-              0,
-              list.findIndex((each) => place(each) >= hashText(of.self.name, incarnation)),
-            )
-            return [...list, ...list].slice(first, first + 5).includes(to)
-          }
-          let incarnation = of.self.incarnation + 1
-          while (isWitness(incarnation)) incarnation++
-          return plain(claimOf(of, { state: 'left', incarnation: incarnation as Incarnation }))
-        })
+      const others = members.filter((_, other) => (other < 8) !== (index < 8)).map((of) => {
+        list.splice(list.indexOf(of), 1)
+        const isWitness = (incarnation: number): boolean => {
+          const first = Math.max(0, list.findIndex((each) => place(each) >= hashText(of.self.name, incarnation)))
+          return [...list, ...list].slice(first, first + 5).includes(to)
+        }
+        let incarnation = of.self.incarnation + 1
+        while (isWitness(incarnation)) incarnation++
+        return plain(claimOf(of, { state: 'left', incarnation: incarnation as Incarnation }))
+      })
       stranger.gossip(addressOf(to), ...others)
     }
     await town.run(1000)
@@ -145,9 +121,7 @@ describe('D5 One who says to each member that all others have left, and floods t
     const flooders = await Promise.all(Array.from({ length: 20 }, (_, index) => town.stranger(`flooder${index}`)))
     const flood = async (rounds: number): Promise<void> => {
       for (let round = 0; round < rounds; round++) {
-        for (const to of members)
-          for (const flooder of flooders)
-            flooder.gossip(addressOf(to), ...ofOthers(members, to, { incarnation: 1 as Incarnation }))
+        for (const to of members) for (const flooder of flooders) flooder.gossip(addressOf(to), ...ofOthers(members, to, { incarnation: 1 as Incarnation }))
         await town.run(100)
       }
     }
@@ -167,12 +141,7 @@ describe('D5 One who says to an observer that all members have left', () => {
     await town.settled(seed.leave())
     await town.run(5000)
     const stranger = await town.stranger()
-    stranger.gossip(
-      addressOf(observer),
-      ...members.map((member) =>
-        plain(claimOf(member, { state: 'left', incarnation: (member.self.incarnation + 1) as Incarnation })),
-      ),
-    )
+    stranger.gossip(addressOf(observer), ...members.map((member) => plain(claimOf(member, { state: 'left', incarnation: (member.self.incarnation + 1) as Incarnation }))))
     await town.run(1000)
     expect(observer.members().map(({ name }) => name)).toEqual(members.map(({ self: { name } }) => name))
   })
@@ -184,13 +153,8 @@ describe('V1 One who says that members have left, and are somewhere else, where 
     const members = await town.members(8)
     const stranger = await town.stranger()
     const claims = members.flatMap((member) => {
-      const moved = {
-        incarnation: (member.self.incarnation + 1_000_000) as Incarnation,
-        address: { host: '10.99.0.9', port: 7390 },
-      }
-      return [moved, { state: 'left', incarnation: (member.self.incarnation + 1) as Incarnation } as const].map(
-        (change) => plain(claimOf(member, change)),
-      )
+      const moved = { incarnation: (member.self.incarnation + 1_000_000) as Incarnation, address: { host: '10.99.0.9', port: 7390 } }
+      return [moved, { state: 'left', incarnation: (member.self.incarnation + 1) as Incarnation } as const].map((change) => plain(claimOf(member, change)))
     })
     for (const to of members) {
       const others = claims.filter(({ claim: { name } }) => name !== to.self.name)
@@ -217,10 +181,7 @@ describe('N5 One who claims the names of all members, and answers for them', () 
     for (let round = 1; round <= 3; round++) {
       for (const to of members) {
         for (const [index, of] of members.entries()) {
-          const life = {
-            instance: `bad000000000000${index}` as Instance,
-            incarnation: (of.self.incarnation + 1000 * round) as Incarnation,
-          }
+          const life = { instance: `bad000000000000${index}` as Instance, incarnation: (of.self.incarnation + 1000 * round) as Incarnation }
           stranger.life = { name: of.self.name, ...life }
           stranger.gossip(addressOf(to), plain(claimOf(of, { ...life, address: stranger.address })))
         }
@@ -262,10 +223,7 @@ describe('H2 One who has taken the names of all members, and then is silent', ()
       for (const to of members) {
         for (const [index, of] of members.entries()) {
           if (of === to) continue
-          const life = {
-            instance: `bad000000000000${index}` as Instance,
-            incarnation: (of.self.incarnation + 5) as Incarnation,
-          }
+          const life = { instance: `bad000000000000${index}` as Instance, incarnation: (of.self.incarnation + 5) as Incarnation }
           stranger.life = { name: of.self.name, ...life }
           stranger.gossip(addressOf(to), plain(claimOf(of, { ...life, address: stranger.address })))
         }
@@ -283,10 +241,7 @@ describe('V3 A datagram with made-up members, all at the address of somebody els
     const town = new Town()
     const members = await town.members(20)
     const [stranger, victim] = [await town.stranger(), await town.stranger('victim')]
-    const madeUp = Array.from({ length: 15 }, (_, index) => ({
-      ...update(`made-up-${index}`),
-      claim: claim(`made-up-${index}`, { address: victim.address }),
-    }))
+    const madeUp = Array.from({ length: 15 }, (_, index) => ({ ...update(`made-up-${index}`), claim: claim(`made-up-${index}`, { address: victim.address }) }))
     const sent = stranger.gossip(addressOf(members[0]), ...madeUp)
     await town.run(600_000)
     expect(victim.caughtBytes).toBeLessThanOrEqual(3 * sent)
@@ -301,13 +256,8 @@ describe('V1 One who makes up a higher life of a newcomer’s name, where nobody
     const stranger = await town.stranger()
     const newcomer = town.make('late', { seeds: [members[0].self.address] })
     const forge = (): void => {
-      const madeUp = claim('late', {
-        life: 0xdead,
-        incarnation: members[0].self.incarnation + 1_000_000,
-        address: { host: '10.9.9.9', port: 9 },
-      })
-      for (const member of members)
-        for (let copies = 0; copies < 3; copies++) stranger.gossip(addressOf(member), plain(madeUp))
+      const madeUp = claim('late', { life: 0xdead, incarnation: members[0].self.incarnation + 1_000_000, address: { host: '10.9.9.9', port: 9 } })
+      for (const member of members) for (let copies = 0; copies < 3; copies++) stranger.gossip(addressOf(member), plain(madeUp))
     }
     forge()
     const started = newcomer.start()

@@ -87,10 +87,7 @@ describe.each([
     expect(sim.cluster('m7').size, diary.where).toBeLessThanOrEqual(heldAtMost)
     sim.heal()
     await sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
-    expect(
-      lines(diary.leaves.filter(({ observer, about }) => observer !== 'm7' && about !== 'm7')),
-      diary.where,
-    ).toEqual([])
+    expect(lines(diary.leaves.filter(({ observer, about }) => observer !== 'm7' && about !== 'm7')), diary.where).toEqual([])
     expect(diary.observers('m7', 'failed'), diary.where).toHaveLength(19)
   })
 })

@@ -67,12 +67,7 @@ describe('N2 A member that left', () => {
     }
     await sim.run(20_000)
     for (const observer of sim.running.filter((name) => name !== 'm5')) {
-      expect(diary.story(observer, 'm5'), `${diary.where}, told by ${observer}`).toEqual([
-        'left',
-        'join',
-        'left',
-        'join',
-      ])
+      expect(diary.story(observer, 'm5'), `${diary.where}, told by ${observer}`).toEqual(['left', 'join', 'left', 'join'])
     }
     expect(lines(diary.leaves.filter(({ about }) => about !== 'm5')), diary.where).toEqual([])
   })

@@ -16,28 +16,17 @@ async function whole(options: SimulationOptions): Promise<Simulation> {
 }
 
 describe('A stranger without the key, who speaks as members do', () => {
-  it.each([
-    ['does not seal it', undefined],
-    ['seals it with another key', [new Uint8Array(32).fill(6)]],
-  ])('is neither heard nor answered where he %s', async (_, keys) => {
+  it.each([['does not seal it', undefined], ['seals it with another key', [new Uint8Array(32).fill(6)]]])('is neither heard nor answered where he %s', async (_, keys) => {
     const sim = await whole({ seed: 1, members: 5 })
     const [stranger, codec] = [sim.stranger(), new DatagramCodec(keys && { keys })]
     const left: string[] = []
     sim.on('leave', (_observer, { name }) => left.push(name))
     const sender = { name: 'x', instance: 'f'.repeat(16), incarnation: 1 }
     const lives = sim.running.map((name) => sim.cluster(name).self)
-    const updates = lives.map(
-      ({ name, instance, incarnation, host, port }) =>
-        ({ claim: { name, instance, incarnation: incarnation + 1, state: 'left', address: { host, port } } }) as const,
-    )
+    const updates = lives.map(({ name, instance, incarnation, host, port }) =>
+      ({ claim: { name, instance, incarnation: incarnation + 1, state: 'left', address: { host, port } } } as const))
     for (const { name: target, instance: targetInstance } of lives) {
-      const ping = {
-        kind: 'ping',
-        sequence: 7,
-        target,
-        targetInstance,
-        digest: { sum: 0, count: 0, quietMs: 0 },
-      } as const
+      const ping = { kind: 'ping', sequence: 7, target, targetInstance, digest: { sum: 0, count: 0, quietMs: 0 } } as const
       const hello = { kind: 'hello', nonce: '0000000000000001', purpose: 'join' } as const
       for (const message of [ping, hello]) stranger.send(target, codec.encode({ sender, message, updates }))
     }
@@ -53,11 +42,7 @@ describe('A stranger without the key, who replays what others have once said of 
   function recordings(): readonly Uint8Array[] {
     const codec = new DatagramCodec({ keys: KEYS })
     return Array.from({ length: FORMER }, (_, index) => {
-      const sender = {
-        name: `pod-${index}`,
-        instance: (0xabc000 + index).toString(16).padStart(16, '0'),
-        incarnation: 1_000_000 + index,
-      }
+      const sender = { name: `pod-${index}`, instance: (0xabc000 + index).toString(16).padStart(16, '0'), incarnation: 1_000_000 + index }
       const claim = { ...sender, state: 'alive', address: { host: `10.200.0.${1 + index}`, port: 7390 } } as const
       return codec.encode({ sender, message: { kind: 'gossip' }, updates: [{ claim }] })
     })
@@ -112,8 +97,7 @@ describe('A stranger without the key, who replays a request for the list', () =>
     const answers = stranger.record({ to: ['newcomer'] })
     await sim.run(3000)
     const usual = answers.bytes / 3
-    for (let count = 0; want !== undefined && count < 200; count++)
-      stranger.send(want.to, want.bytes, { from: want.from })
+    for (let count = 0; want !== undefined && count < 200; count++) stranger.send(want.to, want.bytes, { from: want.from })
     await sim.run(1000)
     expect(answers.bytes - 4 * usual).toBeLessThanOrEqual(3 * stranger.sent.bytes)
   })
@@ -231,59 +215,41 @@ describe('A stranger without the key, who sends a member that has just restarted
 })
 
 describe('A stranger without the key, who leads questions to members that are gone to others, and their answers back', () => {
-  it.each(['members', 'observers'])(
-    'does not have the two sides of a partition forget each other: to %s',
-    async (to) => {
-      const observers = to === 'observers' ? ['m2o', 'm5o'] : []
-      const sim = new Simulation({
-        seed: 3,
-        members: 6,
-        options: (name) => ({
-          keys: KEYS,
-          seeds: name === 'm0' ? [] : ['m0'],
-          seedIntervalMs: 3_600_000,
-          observe: observers.includes(name),
-        }),
-      })
-      await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
-      for (const name of observers) sim.add(name)
-      await sim.run(5000)
-      const members = sim.running.filter((name) => !observers.includes(name))
-      const nameAt = new Map(sim.running.map((name) => [sim.cluster(name).self.address, name]))
-      const addressOf = new Map([...nameAt].map(([address, name]) => [name, address]))
-      const sideOf = (name: string): boolean => name < 'm3'
-      sim.partition(sim.running.filter(sideOf))
-      await sim.run(30_000)
-      const stranger = sim.stranger()
-      /** Key: from whom to whom the answer goes; value: as whose it is sent. */
-      const led = new Map<string, string>()
-      let back = 0
-      stranger.record().onDatagram(({ kind, from, to: target, bytes }) => {
-        const [asker, gone] = [nameAt.get(from), nameAt.get(target)]
-        if (
-          kind === 'ping' &&
-          asker !== undefined &&
-          members.includes(asker) &&
-          gone !== undefined &&
-          sideOf(asker) !== sideOf(gone)
-        ) {
-          const other = (observers.length > 0 ? observers : members).find(
-            (name) => name !== asker && sideOf(name) === sideOf(asker),
-          ) as string
-          led.set(`${addressOf.get(other)} ${from}`, target)
-          stranger.send(other, bytes, { from })
-        }
-        const as = kind === 'not-me' ? led.get(`${from} ${target}`) : undefined
-        if (as === undefined) return
-        back++
-        stranger.send(target, bytes, { from: as })
-      })
-      await sim.run(60_000)
-      expect(back).toBeGreaterThan(20)
-      expect(members.map((name) => sim.cluster(name).stats().members.failed)).toEqual([3, 3, 3, 3, 3, 3])
-      for (const name of observers) sim.crash(name)
-      sim.heal()
-      await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
-    },
-  )
+  it.each(['members', 'observers'])('does not have the two sides of a partition forget each other: to %s', async (to) => {
+    const observers = to === 'observers' ? ['m2o', 'm5o'] : []
+    const sim = new Simulation({
+      seed: 3, members: 6, options: (name) => ({ keys: KEYS, seeds: name === 'm0' ? [] : ['m0'], seedIntervalMs: 3_600_000, observe: observers.includes(name) }),
+    })
+    await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
+    for (const name of observers) sim.add(name)
+    await sim.run(5000)
+    const members = sim.running.filter((name) => !observers.includes(name))
+    const nameAt = new Map(sim.running.map((name) => [sim.cluster(name).self.address, name]))
+    const addressOf = new Map([...nameAt].map(([address, name]) => [name, address]))
+    const sideOf = (name: string): boolean => name < 'm3'
+    sim.partition(sim.running.filter(sideOf))
+    await sim.run(30_000)
+    const stranger = sim.stranger()
+    /** Key: from whom to whom the answer goes; value: as whose it is sent. */
+    const led = new Map<string, string>()
+    let back = 0
+    stranger.record().onDatagram(({ kind, from, to: target, bytes }) => {
+      const [asker, gone] = [nameAt.get(from), nameAt.get(target)]
+      if (kind === 'ping' && asker !== undefined && members.includes(asker) && gone !== undefined && sideOf(asker) !== sideOf(gone)) {
+        const other = (observers.length > 0 ? observers : members).find((name) => name !== asker && sideOf(name) === sideOf(asker)) as string
+        led.set(`${addressOf.get(other)} ${from}`, target)
+        stranger.send(other, bytes, { from })
+      }
+      const as = kind === 'not-me' ? led.get(`${from} ${target}`) : undefined
+      if (as === undefined) return
+      back++
+      stranger.send(target, bytes, { from: as })
+    })
+    await sim.run(60_000)
+    expect(back).toBeGreaterThan(20)
+    expect(members.map((name) => sim.cluster(name).stats().members.failed)).toEqual([3, 3, 3, 3, 3, 3])
+    for (const name of observers) sim.crash(name)
+    sim.heal()
+    await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
+  })
 })

@@ -9,11 +9,7 @@ const ORDINARY = { ordinaryMembers: true }
 
 /** What is needed to play it again stands in the message of the test. */
 function told(examined: Examined): string {
-  return findingLines(
-    { examined, scenario: worldOf(ORDINARY, examined), note: 'The scenario:', file: null, drawn: null, html: null },
-    'npm run sim --',
-    120,
-  ).join('\n')
+  return findingLines({ examined, scenario: worldOf(ORDINARY, examined), note: 'The scenario:', file: null, drawn: null, html: null }, 'npm run sim --', 120).join('\n')
 }
 
 it('Twenty drawn worlds keep all promises, and converge when their faults are over', async () => {

@@ -19,27 +19,17 @@ async function sent(): Promise<number> {
 }
 
 it('Members in trouble have the cluster send at most half as much again as plain SWIM does', async () => {
-  const swim = await withMutant(
-    {
-      name: 'SWIM with suspicions of a fixed length, and rounds of gossip each 200 ms',
-      file: '../../../src/protocol/settings/settings.ts',
-      mutate: ({ profileSettings, ...others }: typeof Settings): object => ({
-        ...others,
-        profileSettings: (profile: Settings.Profile): Settings.Settings => {
-          const none = Object.fromEntries(
-            Object.entries(others.ALL_RULES).map(([rule, value]) => [rule, typeof value === 'number' ? 0 : false]),
-          )
-          return {
-            ...profileSettings(profile),
-            suspicionFactor: 5,
-            gossipSpacingMs: 200,
-            rules: none as unknown as Settings.Rules,
-          }
-        },
-      }),
-    },
-    sent,
-  )
+  const swim = await withMutant({
+    name: 'SWIM with suspicions of a fixed length, and rounds of gossip each 200 ms',
+    file: '../../../src/protocol/settings/settings.ts',
+    mutate: ({ profileSettings, ...others }: typeof Settings): object => ({
+      ...others,
+      profileSettings: (profile: Settings.Profile): Settings.Settings => {
+        const none = Object.fromEntries(Object.entries(others.ALL_RULES).map(([rule, value]) => [rule, typeof value === 'number' ? 0 : false]))
+        return { ...profileSettings(profile), suspicionFactor: 5, gossipSpacingMs: 200, rules: none as unknown as Settings.Rules }
+      },
+    }),
+  }, sent)
   const own = await sent()
   expect(own / swim).toBeGreaterThan(0.5)
   expect(own / swim).toBeLessThan(1.5)

@@ -72,15 +72,11 @@ describe('A cluster that is upgraded one member at a time', () => {
       const machine = network.named(name) ?? network.add(name)
       const process = new (isNewer ? NewerProcess : VirtualProcess)(town.world, machine, life)
       const seeds = names.filter((other) => other !== name)
-      const cluster = new Cluster(
-        { name, port: DEFAULT_PORT, cluster: 'test', seeds, metadata: { version: isNewer ? 2 : 1 } },
-        process,
-      )
+      const cluster = new Cluster({ name, port: DEFAULT_PORT, cluster: 'test', seeds, metadata: { version: isNewer ? 2 : 1 } }, process)
       running.set(name, cluster)
       await town.settled(cluster.start())
     }
-    const seen = (cluster: Cluster): readonly string[] =>
-      cluster.members().map(({ name, metadata }) => `${name} ${JSON.stringify(metadata)}`)
+    const seen = (cluster: Cluster): readonly string[] => cluster.members().map(({ name, metadata }) => `${name} ${JSON.stringify(metadata)}`)
 
     for (const name of names) town.world.network.add(name)
     for (const [index, name] of names.entries()) await start(name, false, index + 1)
@@ -95,8 +91,7 @@ describe('A cluster that is upgraded one member at a time', () => {
       const before = speaker.self.metadata
       await town.settled(speaker.setMetadata({ said: index }))
       await town.run(1000)
-      for (const cluster of running.values())
-        expect(cluster.member(speaker.self.name)?.metadata).toEqual({ said: index })
+      for (const cluster of running.values()) expect(cluster.member(speaker.self.name)?.metadata).toEqual({ said: index })
       await town.settled(speaker.setMetadata(before))
       await town.run(1000)
     }

@@ -55,14 +55,10 @@ export class VirtualWorld implements World {
   async peer(name: string): Promise<Peer> {
     const process = this.process(name)
     const inbox: Received[] = []
-    const transport = await process.bind(
-      { host: '0.0.0.0', port: 7390, unref: false },
-      {
-        datagram: (from, bytes) =>
-          inbox.push({ atMs: this.scheduler.nowMs, from, text: new TextDecoder().decode(bytes) }),
-        trouble: () => {},
-      },
-    )
+    const transport = await process.bind({ host: '0.0.0.0', port: 7390, unref: false }, {
+      datagram: (from, bytes) => inbox.push({ atMs: this.scheduler.nowMs, from, text: new TextDecoder().decode(bytes) }),
+      trouble: () => {},
+    })
     const send = (to: Peer, text: string): void => transport.send(addressOf(to), new TextEncoder().encode(text))
     return { process, transport, inbox, send }
   }

@@ -23,13 +23,11 @@ describe('A cookie', () => {
   })
 
   it('holds for its address and nonce for one to two epochs, whenever it was baked', () => {
-    fc.assert(
-      fc.property(addresses, fc.nat(10_000_000), fc.nat(EPOCH_MS), fc.nat(3 * EPOCH_MS), (to, bakedAt, early, late) => {
-        const cookie = cookies.bake(to, nonce, at(bakedAt))
-        expect(cookies.holds(cookie, to, nonce, at(bakedAt + early))).toBe(true)
-        expect(cookies.holds(cookie, to, nonce, at(bakedAt + 2 * EPOCH_MS + late))).toBe(false)
-      }),
-    )
+    fc.assert(fc.property(addresses, fc.nat(10_000_000), fc.nat(EPOCH_MS), fc.nat(3 * EPOCH_MS), (to, bakedAt, early, late) => {
+      const cookie = cookies.bake(to, nonce, at(bakedAt))
+      expect(cookies.holds(cookie, to, nonce, at(bakedAt + early))).toBe(true)
+      expect(cookies.holds(cookie, to, nonce, at(bakedAt + 2 * EPOCH_MS + late))).toBe(false)
+    }))
   })
 
   it('does not hold before it was baked', () => {
@@ -56,13 +54,11 @@ describe('A cookie', () => {
   it('does not hold with one bit changed, cut off or with more behind', () => {
     const now = at(1_000_000)
     const cookie = cookies.bake(address, nonce, now)
-    fc.assert(
-      fc.property(fc.nat(15), fc.nat(7), (place, bit) => {
-        const changed = new Uint8Array(cookie)
-        changed[place] = (changed[place] as number) ^ (1 << bit)
-        expect(cookies.holds(changed, address, nonce, now)).toBe(false)
-      }),
-    )
+    fc.assert(fc.property(fc.nat(15), fc.nat(7), (place, bit) => {
+      const changed = new Uint8Array(cookie)
+      changed[place] = (changed[place] as number) ^ (1 << bit)
+      expect(cookies.holds(changed, address, nonce, now)).toBe(false)
+    }))
     for (const wrong of [cookie.slice(0, 15), new Uint8Array([...cookie, 0]), new Uint8Array(0)]) {
       expect(cookies.holds(wrong, address, nonce, now)).toBe(false)
     }

@@ -16,13 +16,7 @@ import { seeded } from '../protocol/support.ts'
 import { damages, lives, messages, updates } from './arbitraries.ts'
 
 const cluster = 'prod'
-const [k1, k2, k3, k4, k5] = [1, 2, 3, 4, 5].map((byte) => new RingKey(new Uint8Array(32).fill(byte))) as [
-  RingKey,
-  RingKey,
-  RingKey,
-  RingKey,
-  RingKey,
-]
+const [k1, k2, k3, k4, k5] = [1, 2, 3, 4, 5].map((byte) => new RingKey(new Uint8Array(32).fill(byte))) as [RingKey, RingKey, RingKey, RingKey, RingKey]
 /** The same key, written once more. */
 const again = new RingKey(new Uint8Array(32).fill(2))
 
@@ -96,13 +90,8 @@ describe('A ring of keys', () => {
     expect(ring.remove(k1)).toBeDefined()
     expect(ring.setSealing('accept')).toBeUndefined()
     expect([ring.remove(k1), ring.isEmpty]).toEqual([undefined, true])
-    for (const sealing of ['send', 'require'] as const)
-      expect(ring.setSealing(sealing)).toBe('there is no key to encrypt with: add one first')
-    expect([ring.setSealing('accept'), ring.add(k2), ring.setSealing('require')]).toEqual([
-      undefined,
-      undefined,
-      undefined,
-    ])
+    for (const sealing of ['send', 'require'] as const) expect(ring.setSealing(sealing)).toBe('there is no key to encrypt with: add one first')
+    expect([ring.setSealing('accept'), ring.add(k2), ring.setSealing('require')]).toEqual([undefined, undefined, undefined])
     expect(read(ringOf([k2]), datagram(ring))).toBe('taken')
   })
 })
@@ -203,13 +192,8 @@ describe('A sealed datagram that comes again', () => {
   })
 
   it('is not refused for the number alone: two clones of a machine use the same ones', () => {
-    const [ring, sender, clone] = [
-      ringOf([k1]),
-      ringOf([k1]),
-      new KeyRing({ cluster, keys: [k1], sealing: 'require', random: seeded(10) }),
-    ]
-    for (let count = 0; count < 5; count++)
-      expect([arrival(ring, datagram(sender)), arrival(ring, datagram(clone))]).toEqual(['first', 'first'])
+    const [ring, sender, clone] = [ringOf([k1]), ringOf([k1]), new KeyRing({ cluster, keys: [k1], sealing: 'require', random: seeded(10) })]
+    for (let count = 0; count < 5; count++) expect([arrival(ring, datagram(sender)), arrival(ring, datagram(clone))]).toEqual(['first', 'first'])
   })
 
   it('is still known after its sender has changed the key, and the old one is gone', () => {
@@ -237,34 +221,27 @@ function readable(written: unknown): RingKey {
 
 describe('A key of a ring', () => {
   it('gives each life in each cluster the sub-key that HKDF-SHA-256 gives, so that anybody with the key can compute it', () => {
-    fc.assert(
-      fc.property(keyArbitrary, instances, fc.string(), (key, instance, cluster) => {
-        for (const purpose of ['seal', 'nonce'] as const) {
-          const info = Buffer.concat([Buffer.from(`rollcall 1 ${purpose}\0`), instance, Buffer.from(cluster, 'utf8')])
-          const expected = Buffer.from(hkdfSync('sha256', key, new Uint8Array(0), info, 32))
-          expect(Buffer.from(new RingKey(key).subKey(purpose, instance, cluster)).equals(expected)).toBe(true)
-        }
-      }),
-    )
+    fc.assert(fc.property(keyArbitrary, instances, fc.string(), (key, instance, cluster) => {
+      for (const purpose of ['seal', 'nonce'] as const) {
+        const info = Buffer.concat([Buffer.from(`rollcall 1 ${purpose}\0`), instance, Buffer.from(cluster, 'utf8')])
+        const expected = Buffer.from(hkdfSync('sha256', key, new Uint8Array(0), info, 32))
+        expect(Buffer.from(new RingKey(key).subKey(purpose, instance, cluster)).equals(expected)).toBe(true)
+      }
+    }))
   })
 
   it('gives other sub-keys for another life, another cluster, another purpose and another key', () => {
     const key = new RingKey(keyBytes)
     const [one, other] = [new Uint8Array(8), new Uint8Array(8).fill(1)]
     const all = [
-      key.subKey('seal', one, 'a'),
-      key.subKey('seal', other, 'a'),
-      key.subKey('seal', one, 'b'),
-      key.subKey('nonce', one, 'a'),
+      key.subKey('seal', one, 'a'), key.subKey('seal', other, 'a'), key.subKey('seal', one, 'b'), key.subKey('nonce', one, 'a'),
       new RingKey(keyBytes.map((byte) => byte ^ 1)).subKey('seal', one, 'a'),
     ]
     expect(new Set(all.map((subKey) => Buffer.from(subKey).toString('hex'))).size).toBe(all.length)
   })
 
   it('is told apart by eight digits of a hash of what is derived from it', () => {
-    const derived = Buffer.from(
-      hkdfSync('sha256', keyBytes, new Uint8Array(0), Buffer.from('rollcall 1 fingerprint\0'), 32),
-    )
+    const derived = Buffer.from(hkdfSync('sha256', keyBytes, new Uint8Array(0), Buffer.from('rollcall 1 fingerprint\0'), 32))
     expect(new RingKey(keyBytes).fingerprint).toBe(createHash('sha256').update(derived).digest('hex').slice(0, 8))
     expect(new RingKey(keyBytes).fingerprint).not.toBe(createHash('sha256').update(keyBytes).digest('hex').slice(0, 8))
   })
@@ -287,9 +264,7 @@ describe('A written key', () => {
     for (const written of [keyBytes, Buffer.from(keyBytes), text, text.slice(0, -1), url, `${text}\n`]) {
       expect(readable(written).equals(new RingKey(keyBytes))).toBe(true)
     }
-    fc.assert(
-      fc.property(keyArbitrary, (key) => readable(Buffer.from(key).toString('base64')).equals(new RingKey(key))),
-    )
+    fc.assert(fc.property(keyArbitrary, (key) => readable(Buffer.from(key).toString('base64')).equals(new RingKey(key))))
   })
 
   it.each<[string, unknown, string]>([
@@ -297,16 +272,8 @@ describe('A written key', () => {
     ['too many bytes', new Uint8Array(33), '33 bytes'],
     ['no bytes', new Uint8Array(0), 'an empty value (generate a key with "npx rollcall key")'],
     ['a text cut short', text.slice(1), 'a text of 43 characters (if it is a path, pass the contents of the file)'],
-    [
-      'a text with a line break inside',
-      `${text.slice(0, 20)}\n${text.slice(20)}`,
-      'a text of 45 characters (if it is a path, pass the contents of the file)',
-    ],
-    [
-      'a passphrase',
-      'correct horse battery staple',
-      'a text of 28 characters (if it is a path, pass the contents of the file)',
-    ],
+    ['a text with a line break inside', `${text.slice(0, 20)}\n${text.slice(20)}`, 'a text of 45 characters (if it is a path, pass the contents of the file)'],
+    ['a passphrase', 'correct horse battery staple', 'a text of 28 characters (if it is a path, pass the contents of the file)'],
     ['an array', [...keyBytes], 'object'],
     ['words of 16 bits', new Uint16Array(16), 'object'],
     ['null', null, 'null'],
@@ -321,34 +288,17 @@ const key = new RingKey(new Uint8Array(32).fill(1))
 const otherKey = new RingKey(new Uint8Array(32).fill(2))
 
 function codecWith(keys: readonly RingKey[], sealing: Sealing = 'require', text = cluster): WireCodec {
-  return new WireCodec({
-    kinds: KINDS,
-    cluster: text,
-    ring: new KeyRing({ cluster: text, keys, sealing, random: seeded(3) }),
-  })
+  return new WireCodec({ kinds: KINDS, cluster: text, ring: new KeyRing({ cluster: text, keys, sealing, random: seeded(3) }) })
 }
 
 const plainCodec = new WireCodec({ kinds: KINDS, cluster })
 const codec = codecWith([key])
 
-const self: Life = {
-  name: 'api-1',
-  instance: '0123456789abcdef' as Instance,
-  incarnation: 1_760_000_000_000 as Incarnation,
-}
-const hello: Message = {
-  kind: 'hello',
-  nonce: '00112233445566aa' as Extract<Message, { kind: 'hello' }>['nonce'],
-  purpose: 'join',
-}
+const self: Life = { name: 'api-1', instance: '0123456789abcdef' as Instance, incarnation: 1_760_000_000_000 as Incarnation }
+const hello: Message = { kind: 'hello', nonce: '00112233445566aa' as Extract<Message, { kind: 'hello' }>['nonce'], purpose: 'join' }
 const gossip: Message = { kind: 'gossip' }
 
-function encoded(
-  by: WireCodec,
-  message: Message = gossip,
-  sender: Life = self,
-  spliced: readonly Update[] = [],
-): Uint8Array {
+function encoded(by: WireCodec, message: Message = gossip, sender: Life = self, spliced: readonly Update[] = []): Uint8Array {
   return by.encode({ sender, message, updates: spliced.map((update) => by.encodeUpdate(update)) })
 }
 
@@ -372,24 +322,19 @@ const fewUpdates = fc.array(updates, { maxLength: 20 })
 
 describe('A sealed packet', () => {
   it('arrives as it was sent, from any life, and is 24 bytes longer than without a seal', () => {
-    fc.assert(
-      fc.property(lives, messages, fewUpdates, (sender, message, all) => {
-        const told = fitting(sender, message, all)
-        const bytes = encoded(codec, message, sender, told)
-        expect(codecWith([key]).decode(bytes)).toEqual({ ok: true, packet: { sender, message, updates: told } })
-        expect(bytes.length).toBe(encoded(plainCodec, message, sender, told).length + 24)
-        expect(bytes.length).toBeLessThanOrEqual(DATAGRAM_LIMIT)
-      }),
-      { numRuns: 300 },
-    )
+    fc.assert(fc.property(lives, messages, fewUpdates, (sender, message, all) => {
+      const told = fitting(sender, message, all)
+      const bytes = encoded(codec, message, sender, told)
+      expect(codecWith([key]).decode(bytes)).toEqual({ ok: true, packet: { sender, message, updates: told } })
+      expect(bytes.length).toBe(encoded(plainCodec, message, sender, told).length + 24)
+      expect(bytes.length).toBeLessThanOrEqual(DATAGRAM_LIMIT)
+    }), { numRuns: 300 })
   })
 
   it('shows neither names nor anything else of its body', () => {
     const bytes = Buffer.from(encoded(codec, { ...hello }, { ...self, name: 'a-name-to-look-for' }))
     expect(bytes.includes('a-name')).toBe(false)
-    expect(
-      Buffer.from(encoded(plainCodec, { ...hello }, { ...self, name: 'a-name-to-look-for' })).includes('a-name'),
-    ).toBe(true)
+    expect(Buffer.from(encoded(plainCodec, { ...hello }, { ...self, name: 'a-name-to-look-for' })).includes('a-name')).toBe(true)
   })
 
   it('is not changed by being read', () => {
@@ -413,25 +358,15 @@ describe('A sealed packet', () => {
     }
     // Per codec: magic 16 bits, major version 8, tag 32, and the flag itself, which then stands for a datagram without a seal.
     const rest = 3 * 8 * bytes.length - 3 * (16 + 8 + 32 + 1)
-    expect(Object.fromEntries(reasons)).toEqual({
-      magic: 48,
-      version: 24,
-      cluster: 96,
-      checksum: 2,
-      unsealed: 1,
-      seal: rest,
-    })
+    expect(Object.fromEntries(reasons)).toEqual({ magic: 48, version: 24, cluster: 96, checksum: 2, unsealed: 1, seal: rest })
   })
 
   it('is refused when it is changed, cut off or longer', () => {
-    fc.assert(
-      fc.property(lives, messages, damages(0), (sender, message, damage) => {
-        const bytes = encoded(codec, message, sender)
-        const damaged = damage(bytes)
-        if (!Buffer.from(bytes).equals(damaged)) expect(reasonFor(damaged)).toBeDefined()
-      }),
-      { numRuns: 300 },
-    )
+    fc.assert(fc.property(lives, messages, damages(0), (sender, message, damage) => {
+      const bytes = encoded(codec, message, sender)
+      const damaged = damage(bytes)
+      if (!Buffer.from(bytes).equals(damaged)) expect(reasonFor(damaged)).toBeDefined()
+    }), { numRuns: 300 })
   })
 
   it('is refused by another key, another cluster with the same key, and in the name of another life', () => {
@@ -442,11 +377,7 @@ describe('A sealed packet', () => {
     const nonce = new Uint8Array(12)
     const plain = encoded(plainCodec)
     expect(reasonFor(seal(subKey, nonce, plain))).toBeUndefined()
-    expect(
-      reasonFor(
-        seal(subKey, nonce, encoded(plainCodec, gossip, { ...self, instance: 'ff23456789abcdef' as Instance })),
-      ),
-    ).toBe('seal')
+    expect(reasonFor(seal(subKey, nonce, encoded(plainCodec, gossip, { ...self, instance: 'ff23456789abcdef' as Instance })))).toBe('seal')
     expect(reasonFor(seal(key.subKey('seal', Buffer.from(self.instance, 'hex'), 'staging'), nonce, plain))).toBe('seal')
   })
 
@@ -457,12 +388,9 @@ describe('A sealed packet', () => {
 
   it('that is made of any bytes behind a good header is refused, however short', () => {
     const header = encoded(codec).subarray(0, 24)
-    fc.assert(
-      fc.property(fc.uint8Array({ minLength: 4, maxLength: DATAGRAM_LIMIT - 24, size: 'max' }), (rest) => {
-        expect(reasonFor(new Uint8Array([...header, ...rest]))).toBe('seal')
-      }),
-      { numRuns: 300 },
-    )
+    fc.assert(fc.property(fc.uint8Array({ minLength: 4, maxLength: DATAGRAM_LIMIT - 24, size: 'max' }), (rest) => {
+      expect(reasonFor(new Uint8Array([...header, ...rest]))).toBe('seal')
+    }), { numRuns: 300 })
   })
 
   it('of a hello is padded as much as without a seal, so that the challenge to it is no longer', () => {
@@ -484,21 +412,13 @@ describe('The seal alone', () => {
   it('gives back what stands behind the header, under the same key alone', () => {
     const keys = fc.uint8Array({ minLength: 32, maxLength: 32 })
     const nonces = fc.uint8Array({ minLength: 12, maxLength: 12 })
-    fc.assert(
-      fc.property(
-        keys,
-        keys,
-        nonces,
-        fc.uint8Array({ minLength: 28, maxLength: PLAIN_LIMIT, size: 'max' }),
-        (subKey, wrong, nonce, plain) => {
-          const sealed = seal(subKey, nonce, plain)
-          expect(sealed.length).toBe(plain.length + SEALED_LONGER_BYTES)
-          expect(Buffer.from(open(subKey, sealed) as Uint8Array).equals(plain.subarray(28))).toBe(true)
-          expect(Buffer.from(sealed.subarray(24, 36)).equals(nonce)).toBe(true)
-          if (!Buffer.from(subKey).equals(wrong)) expect(open(wrong, sealed)).toBeUndefined()
-        },
-      ),
-    )
+    fc.assert(fc.property(keys, keys, nonces, fc.uint8Array({ minLength: 28, maxLength: PLAIN_LIMIT, size: 'max' }), (subKey, wrong, nonce, plain) => {
+      const sealed = seal(subKey, nonce, plain)
+      expect(sealed.length).toBe(plain.length + SEALED_LONGER_BYTES)
+      expect(Buffer.from(open(subKey, sealed) as Uint8Array).equals(plain.subarray(28))).toBe(true)
+      expect(Buffer.from(sealed.subarray(24, 36)).equals(nonce)).toBe(true)
+      if (!Buffer.from(subKey).equals(wrong)) expect(open(wrong, sealed)).toBeUndefined()
+    }))
   })
 })
 
@@ -519,8 +439,7 @@ const said = new Uint8Array(90).fill(7)
 const stuck: Random = { uint32: () => 42 }
 
 const textOf = (nonce: Uint8Array): string => Buffer.from(nonce).toString('latin1')
-const hashOf = (nonce: Uint8Array): bigint =>
-  BigInt.asUintN(56, new DataView(nonce.buffer, nonce.byteOffset).getBigUint64(4))
+const hashOf = (nonce: Uint8Array): bigint => BigInt.asUintN(56, new DataView(nonce.buffer, nonce.byteOffset).getBigUint64(4))
 
 /** `said` with a different text for each number. */
 function numbered(number: number): Uint8Array {
@@ -535,8 +454,7 @@ describe('Nonces', () => {
     const hashes = new BigUint64Array(100_000)
     for (let index = 0; index < hashes.length; index++) {
       const nonce = nonces.next(nonceKey, said)
-      if (nonce.length !== 12 || new DataView(nonce.buffer).getUint32(1) !== index)
-        expect.fail(`${textOf(nonce)} is not number ${index}`)
+      if (nonce.length !== 12 || new DataView(nonce.buffer).getUint32(1) !== index) expect.fail(`${textOf(nonce)} is not number ${index}`)
       hashes[index] = hashOf(nonce)
     }
     hashes.sort()
@@ -556,9 +474,7 @@ describe('Nonces', () => {
   })
 
   it('reveal nothing of what is sealed to anybody without the key: with another key they differ', () => {
-    expect(hashOf(new Nonces(stuck).next(nonceKey, said))).not.toBe(
-      hashOf(new Nonces(stuck).next(new Uint8Array(32), said)),
-    )
+    expect(hashOf(new Nonces(stuck).next(nonceKey, said))).not.toBe(hashOf(new Nonces(stuck).next(new Uint8Array(32), said)))
   })
 
   it('depend on each part of the datagram, header and body', () => {

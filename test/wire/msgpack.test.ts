@@ -18,34 +18,23 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
     fc.string({ unit: 'grapheme', minLength: 30, maxLength: 300 }),
     fc.uint8Array({ maxLength: 300 }),
     fc.array(tie('value'), { maxLength: 20 }),
-    fc.dictionary(
-      fc.string({ unit: 'grapheme-ascii' }).filter((key) => key !== '__proto__'),
-      tie('value'),
-    ),
+    fc.dictionary(fc.string({ unit: 'grapheme-ascii' }).filter((key) => key !== '__proto__'), tie('value')),
   ),
 }))
 
 describe('The walk over a value', () => {
   it('ends where the value that msgpackr wrote ends, whatever follows', () => {
-    fc.assert(
-      fc.property(value, fc.uint8Array({ maxLength: 4 }), (plain, more) => {
-        const bytes = pack(plain)
-        expect(valueEnd(new Uint8Array([...bytes, ...more]), 0, bytes.length + more.length, DEPTH_LIMIT)).toBe(
-          bytes.length,
-        )
-      }),
-      { numRuns: 300 },
-    )
+    fc.assert(fc.property(value, fc.uint8Array({ maxLength: 4 }), (plain, more) => {
+      const bytes = pack(plain)
+      expect(valueEnd(new Uint8Array([...bytes, ...more]), 0, bytes.length + more.length, DEPTH_LIMIT)).toBe(bytes.length)
+    }), { numRuns: 300 })
   })
 
   it('finds no value where one is cut off', () => {
-    fc.assert(
-      fc.property(value, fc.nat(), (plain, place) => {
-        const bytes = new Uint8Array(pack(plain))
-        expect(valueEnd(bytes, 0, place % bytes.length, DEPTH_LIMIT)).toBe(-1)
-      }),
-      { numRuns: 300 },
-    )
+    fc.assert(fc.property(value, fc.nat(), (plain, place) => {
+      const bytes = new Uint8Array(pack(plain))
+      expect(valueEnd(bytes, 0, place % bytes.length, DEPTH_LIMIT)).toBe(-1)
+    }), { numRuns: 300 })
   })
 
   it('begins where it is told', () => {
@@ -55,28 +44,13 @@ describe('The walk over a value', () => {
 
   it('accepts every form of a number that a double holds exactly', () => {
     const usual = [
-      '00',
-      '7f',
-      'e0',
-      'ff',
-      'cc ff',
-      'cd ffff',
-      'ce ffffffff',
-      'd0 80',
-      'd1 8000',
-      'd2 80000000',
-      'ca 7f800000',
-      'cb 7ff8000000000000',
+      '00', '7f', 'e0', 'ff', 'cc ff', 'cd ffff', 'ce ffffffff', 'd0 80', 'd1 8000', 'd2 80000000', 'ca 7f800000', 'cb 7ff8000000000000',
     ]
     for (const form of usual) expect(endOf(hex(form)), form).toBe(hex(form).length)
     const exact = ['cf 001fffffffffffff', 'd3 001fffffffffffff', 'd3 ffe0000000000000']
     for (const form of exact) expect(endOf(hex(form)), form).toBe(9)
     const rounded = [
-      'cf 0020000000000001',
-      'cf ffffffffffffffff',
-      'd3 0020000000000001',
-      'd3 ffdfffffffffffff',
-      'd3 8000000000000000',
+      'cf 0020000000000001', 'cf ffffffffffffffff', 'd3 0020000000000001', 'd3 ffdfffffffffffff', 'd3 8000000000000000',
     ]
     for (const form of rounded) expect(endOf(hex(form)), form).toBe(-1)
   })
@@ -146,78 +120,34 @@ describe('The walk over a value', () => {
       }
     }
     const edges = fc.constantFrom(
-      0x00,
-      0x7f,
-      0x80,
-      0x8f,
-      0x90,
-      0x9f,
-      0xa0,
-      0xbf,
-      0xc0,
-      0xc1,
-      0xc2,
-      0xdf,
-      0xe0,
-      0xed,
-      0xef,
-      0xf0,
-      0xf4,
-      0xf5,
-      0xbb,
-      0xff,
+      0x00, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf, 0xe0, 0xed, 0xef, 0xf0, 0xf4, 0xf5, 0xbb, 0xff,
     )
     const good = fc.string({ unit: 'binary', maxLength: 6 }).map((text) => [...Buffer.from(text)])
     const bytes = fc.oneof(fc.array(edges, { maxLength: 5 }), good)
-    fc.assert(
-      fc.property(bytes, (list) => {
-        const text = Uint8Array.from(list)
-        expect(endOf(new Uint8Array([0xd9, text.length, ...text])) !== -1).toBe(isText(text))
-      }),
-      { numRuns: 3000 },
-    )
+    fc.assert(fc.property(bytes, (list) => {
+      const text = Uint8Array.from(list)
+      expect(endOf(new Uint8Array([0xd9, text.length, ...text])) !== -1).toBe(isText(text))
+    }), { numRuns: 3000 })
   })
 
   it('lets pass only what msgpackr reads whole, and reads as plain data', () => {
     const reader = new Packr({ useRecords: false, int64AsType: 'number' })
     const isPlain = (part: unknown): boolean => {
-      if (part === null || ['boolean', 'number', 'string'].includes(typeof part) || part instanceof Uint8Array)
-        return true
+      if (part === null || ['boolean', 'number', 'string'].includes(typeof part) || part instanceof Uint8Array) return true
       if (Array.isArray(part)) return part.every(isPlain)
       return Object.getPrototypeOf(part) === Object.prototype && Object.values(part as object).every(isPlain)
     }
     let passed = 0
     const leads = fc.constantFrom(
-      0x81,
-      0x92,
-      0xa1,
-      0xc0,
-      0xc1,
-      0xc4,
-      0xca,
-      0xcf,
-      0xd3,
-      0xd4,
-      0xd6,
-      0xd9,
-      0xdc,
-      0xde,
-      0x61,
-      0x01,
-      0x00,
-      0x72,
-      0x40,
+      0x81, 0x92, 0xa1, 0xc0, 0xc1, 0xc4, 0xca, 0xcf, 0xd3, 0xd4, 0xd6, 0xd9, 0xdc, 0xde, 0x61, 0x01, 0x00, 0x72, 0x40,
     )
-    fc.assert(
-      fc.property(fc.array(fc.oneof(leads, fc.nat(255)), { minLength: 1, maxLength: 12 }), (list) => {
-        const bytes = Uint8Array.from(list)
-        const end = endOf(bytes)
-        if (end === -1) return
-        passed++
-        expect(isPlain(reader.unpack(bytes.slice(0, end)))).toBe(true)
-      }),
-      { numRuns: 3000 },
-    )
+    fc.assert(fc.property(fc.array(fc.oneof(leads, fc.nat(255)), { minLength: 1, maxLength: 12 }), (list) => {
+      const bytes = Uint8Array.from(list)
+      const end = endOf(bytes)
+      if (end === -1) return
+      passed++
+      expect(isPlain(reader.unpack(bytes.slice(0, end)))).toBe(true)
+    }), { numRuns: 3000 })
     expect(passed).toBeGreaterThan(100)
   })
 })

@@ -1,13 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Incarnation, type Instance, startOf, type Update } from '../../src/protocol/types.ts'
 import { Reader } from '../../src/wire/msgpack.ts'
-import {
-  encodeUpdate,
-  KNOWN_UPDATES_LIMIT,
-  KNOWN_UPDATES_MS,
-  KnownUpdates,
-  readUpdates,
-} from '../../src/wire/update.ts'
+import { encodeUpdate, KNOWN_UPDATES_LIMIT, KNOWN_UPDATES_MS, KnownUpdates, readUpdates } from '../../src/wire/update.ts'
 
 function update(name: string, accuser?: string): Update {
   const address = { host: '10.0.3.7', port: 7390 }
@@ -25,11 +19,7 @@ function read(...updates: readonly Uint8Array[]): readonly Update[] | undefined 
 /** A cache that is given texts: each is somewhere within longer bytes. */
 function memory(): { get(text: string): Update | undefined; add(text: string, update: Update): void } {
   const known = new KnownUpdates()
-  const within = (text: string): [DataView, number, number] => [
-    viewOf(Buffer.from(`before ${text} behind`)),
-    7,
-    7 + text.length,
-  ]
+  const within = (text: string): [DataView, number, number] => [viewOf(Buffer.from(`before ${text} behind`)), 7, 7 + text.length]
   return { get: (text) => known.get(...within(text)), add: (text, what) => known.add(...within(text), what) }
 }
 
@@ -58,8 +48,7 @@ function twinOf(bytes: Uint8Array, last: number): Uint8Array {
 describe('An update about a living member', () => {
   it.each([7, 2, 0])('says when its life started, whatever its incarnation is by now: %i', (first) => {
     const { claim } = update('a')
-    const [told] =
-      read(encodeUpdate({ claim: { ...claim, first: first as Incarnation }, accuser: undefined, refused: false })) ?? []
+    const [told] = read(encodeUpdate({ claim: { ...claim, first: first as Incarnation }, accuser: undefined, refused: false })) ?? []
     expect([told === undefined ? undefined : startOf(told.claim), told?.claim.incarnation]).toEqual([first, 7])
     // Whoever accuses it passes that on.
     const accusation = { claim: { ...(told as Update).claim, state: 'suspect' }, accuser: 'b', refused: false } as const
@@ -68,8 +57,7 @@ describe('An update about a living member', () => {
 
   it('takes no more bytes for that as long as its incarnation has not risen', () => {
     const { claim } = update('a')
-    const bytesFor = (first: number): number =>
-      encodeUpdate({ claim: { ...claim, first: first as Incarnation }, accuser: undefined, refused: false }).length
+    const bytesFor = (first: number): number => encodeUpdate({ claim: { ...claim, first: first as Incarnation }, accuser: undefined, refused: false }).length
     expect([bytesFor(7), bytesFor(2)]).toEqual([encodeUpdate(update('a')).length, encodeUpdate(update('a')).length + 2])
   })
 })
@@ -80,8 +68,7 @@ describe('Known updates', () => {
     const a = update('a')
     known.add('bytes of a', a)
     expect(known.get('bytes of a')).toBe(a)
-    for (const other of ['bytes of b', 'bytes of', 'bytes of a ', '', 'nytes of a'])
-      expect(known.get(other)).toBeUndefined()
+    for (const other of ['bytes of b', 'bytes of', 'bytes of a ', '', 'nytes of a']) expect(known.get(other)).toBeUndefined()
   })
 
   it('are told apart although their hashes are equal: the later one is kept', () => {
@@ -109,13 +96,9 @@ describe('Known updates', () => {
 
   it('are forgotten when nobody asked for them for two minutes, by whichever clock says so first', () => {
     const known = new KnownUpdates()
-    const [bytes, clocks] = [
-      viewOf(Uint8Array.of(1, 2, 3, 4)),
-      [0, 5_000_000].map((beginsAtMs) => ({ beginsAtMs, seen: { number: -1, sinceMs: 0 } })),
-    ]
+    const [bytes, clocks] = [viewOf(Uint8Array.of(1, 2, 3, 4)), [0, 5_000_000].map((beginsAtMs) => ({ beginsAtMs, seen: { number: -1, sinceMs: 0 } }))]
     const pass = (fromMs: number, toMs: number): void => {
-      for (let ms = fromMs; ms <= toMs; ms += 1000)
-        for (const { beginsAtMs, seen } of clocks) known.forgetOld(seen, beginsAtMs + ms)
+      for (let ms = fromMs; ms <= toMs; ms += 1000) for (const { beginsAtMs, seen } of clocks) known.forgetOld(seen, beginsAtMs + ms)
     }
     known.add(bytes, 0, 4, update('a'))
     pass(0, KNOWN_UPDATES_MS)

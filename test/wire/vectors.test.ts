@@ -35,18 +35,8 @@ interface Vectors {
     readonly fingerprint: string
     readonly instance: string
     readonly subKey: string
-    readonly packets: readonly {
-      readonly title: string
-      readonly nonce: string
-      readonly bytes: string
-      readonly packet: WrittenPacket
-    }[]
-    readonly dropped: readonly {
-      readonly title: string
-      readonly sealing: Sealing
-      readonly bytes: string
-      readonly reason: DropReason
-    }[]
+    readonly packets: readonly { readonly title: string; readonly nonce: string; readonly bytes: string; readonly packet: WrittenPacket }[]
+    readonly dropped: readonly { readonly title: string; readonly sealing: Sealing; readonly bytes: string; readonly reason: DropReason }[]
   }
   readonly metadata: readonly { readonly bytes: string; readonly value: unknown }[]
 }
@@ -62,11 +52,7 @@ const key = new RingKey(bytesOf(seals.key))
 /** Another one each time, that has heard of nobody. */
 function sealed(sealing: Sealing): WireCodec {
   const { cluster } = vectors
-  return new WireCodec({
-    kinds: KINDS,
-    cluster,
-    ring: new KeyRing({ cluster, keys: [key], sealing, random: seeded(1) }),
-  })
+  return new WireCodec({ kinds: KINDS, cluster, ring: new KeyRing({ cluster, keys: [key], sealing, random: seeded(1) }) })
 }
 
 const optional = (hex: string | undefined): Uint8Array | undefined => (hex === undefined ? undefined : bytesOf(hex))
@@ -81,23 +67,12 @@ function updateOf({ claim, accuser, refused = false }: WrittenUpdate): Update {
 function messageOf(message: WrittenMessage): Message {
   if (message.kind === 'ack') return { ...message, relayed: message.relayed }
   if (message.kind === 'broadcast' && message.author !== undefined) {
-    message = {
-      ...message,
-      author: { ...message.author, claim: updateOf(message.author as unknown as WrittenUpdate).claim },
-    }
+    message = { ...message, author: { ...message.author, claim: updateOf(message.author as unknown as WrittenUpdate).claim } }
   }
-  if (message.kind === 'broadcast')
-    return {
-      ...message,
-      items: message.items.map((item) => Object.assign({}, item, { data: bytesOf(String(item.data)) })),
-    }
+  if (message.kind === 'broadcast') return { ...message, items: message.items.map((item) => Object.assign({}, item, { data: bytesOf(String(item.data)) })) }
   if (message.kind === 'stream') {
     const segment = message.segment && { ...message.segment, payload: bytesOf(String(message.segment.payload)) }
-    return {
-      ...message,
-      segment,
-      ack: message.ack && { ...message.ack, received: bytesOf(String(message.ack.received)) },
-    }
+    return { ...message, segment, ack: message.ack && { ...message.ack, received: bytesOf(String(message.ack.received)) } }
   }
   return typeof message.cookie === 'string' ? Object.assign({}, message, { cookie: bytesOf(message.cookie) }) : message
 }
@@ -116,9 +91,7 @@ function metadataOf(value: unknown): Metadata {
 describe('The bytes that are written down', () => {
   it.each(vectors.packets)('are those of a $title', ({ bytes, packet }) => {
     const { sender, message, updates } = packetOf(packet)
-    expect(hexOf(codec.encode({ sender, message, updates: updates.map((update) => codec.encodeUpdate(update)) }))).toBe(
-      bytes,
-    )
+    expect(hexOf(codec.encode({ sender, message, updates: updates.map((update) => codec.encodeUpdate(update)) }))).toBe(bytes)
     expect(codec.decode(bytesOf(bytes))).toEqual({ ok: true, packet: packetOf(packet) })
   })
 
@@ -145,12 +118,9 @@ describe('The bytes that are written down', () => {
     expect(codec.decode(bytesOf(bytes))).toEqual({ ok: false, reason: 'sealed' })
   })
 
-  it.each(seals.dropped)(
-    'are dropped for their $reason where sealing is $sealing: $title',
-    ({ sealing, bytes, reason }) => {
-      expect(sealed(sealing).decode(bytesOf(bytes))).toEqual({ ok: false, reason })
-    },
-  )
+  it.each(seals.dropped)('are dropped for their $reason where sealing is $sealing: $title', ({ sealing, bytes, reason }) => {
+    expect(sealed(sealing).decode(bytesOf(bytes))).toEqual({ ok: false, reason })
+  })
 
   it.each(vectors.updates)('are those of an update that says $update.claim.state', ({ bytes, update }) => {
     expect(hexOf(codec.encodeUpdate(updateOf(update)))).toBe(bytes)
@@ -163,15 +133,9 @@ describe('The bytes that are written down', () => {
   })
 
   it('leave out no kind of message, no state of a claim and no reason', () => {
-    expect(new Set(vectors.packets.map(({ packet }) => packet.message.kind))).toEqual(
-      new Set(Object.keys(messagesByKind)),
-    )
-    expect(new Set(vectors.updates.map(({ update }) => update.claim.state))).toEqual(
-      new Set(['alive', 'suspect', 'failed', 'left']),
-    )
+    expect(new Set(vectors.packets.map(({ packet }) => packet.message.kind))).toEqual(new Set(Object.keys(messagesByKind)))
+    expect(new Set(vectors.updates.map(({ update }) => update.claim.state))).toEqual(new Set(['alive', 'suspect', 'failed', 'left']))
     // Whether a datagram is `replayed` depends on those before it.
-    expect(new Set([...vectors.dropped, ...seals.dropped].map(({ reason }) => reason))).toEqual(
-      new Set(DROP_REASONS.filter((reason) => reason !== 'replayed')),
-    )
+    expect(new Set([...vectors.dropped, ...seals.dropped].map(({ reason }) => reason))).toEqual(new Set(DROP_REASONS.filter((reason) => reason !== 'replayed')))
   })
 })

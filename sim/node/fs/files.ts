@@ -9,31 +9,8 @@ import { type Disk, DiskError, type DiskPath } from '../../machine/disk.ts'
 import { DiskDirectory, type DiskEntry, DiskFile, DiskLink } from '../../machine/inodes.ts'
 import type { SimulatedNode } from '../answers.ts'
 import {
-  bytesOf,
-  decoded,
-  direntOf,
-  fileError,
-  flagsOf,
-  type Mode,
-  modeOf,
-  named,
-  O_SYNC,
-  type Options,
-  optionsOf,
-  type Path,
-  pathTo,
-  placeOf,
-  positionOf,
-  readBy,
-  type ReadOptions,
-  setMode,
-  setTimes,
-  type StatOptions,
-  systemPathOf,
-  textOfPath,
-  type Time,
-  type WriteOptions,
-  writtenBy,
+  bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, positionOf, readBy, type ReadOptions, setMode, setTimes, type StatOptions,
+  systemPathOf, textOfPath, type Time, type WriteOptions, writtenBy,
 } from './values.ts'
 import { type Layer, layerOf } from './layer.ts'
 import { checkRmdirOptions, inUserBuffer } from './versions.ts'
@@ -74,79 +51,24 @@ const CHUNK_BYTES = 524_288
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
 
 /** The functions that only read. Of real files services can use no others. */
-export const READING = [
-  'access',
-  'exists',
-  'lstat',
-  'readFile',
-  'readdir',
-  'readlink',
-  'realpath',
-  'stat',
-  'statfs',
-] as const
+export const READING = ['access', 'exists', 'lstat', 'readFile', 'readdir', 'readlink', 'realpath', 'stat', 'statfs'] as const
 export const WRITING = [
-  'appendFile',
-  'chmod',
-  'chown',
-  'copyFile',
-  'lchown',
-  'link',
-  'lutimes',
-  'mkdir',
-  'mkdtemp',
-  'rename',
-  'rm',
-  'rmdir',
-  'symlink',
-  'truncate',
-  'unlink',
-  'utimes',
-  'writeFile',
+  'appendFile', 'chmod', 'chown', 'copyFile', 'lchown', 'link', 'lutimes', 'mkdir', 'mkdtemp', 'rename', 'rm', 'rmdir', 'symlink', 'truncate', 'unlink', 'utimes', 'writeFile',
 ] as const
 /** Those of an open file. Some real ones are open in any program, such as its output. */
-export const OPENED = [
-  'close',
-  'fchmod',
-  'fchown',
-  'fdatasync',
-  'fstat',
-  'fsync',
-  'ftruncate',
-  'futimes',
-  'read',
-  'readv',
-  'write',
-  'writev',
-] as const
+export const OPENED = ['close', 'fchmod', 'fchown', 'fdatasync', 'fstat', 'fsync', 'ftruncate', 'futimes', 'read', 'readv', 'write', 'writev'] as const
 
 export type FileCall = 'open' | (typeof READING)[number] | (typeof WRITING)[number] | (typeof OPENED)[number]
 
 /** The functions and system calls that act on a symbolic link itself. */
-const ON_LINKS: ReadonlySet<string> = new Set([
-  'lchown',
-  'link',
-  'lstat',
-  'lutime',
-  'lutimes',
-  'mkdir',
-  'mkdtemp',
-  'readlink',
-  'rename',
-  'rm',
-  'rmdir',
-  'symlink',
-  'unlink',
-])
+const ON_LINKS: ReadonlySet<string> = new Set(['lchown', 'link', 'lstat', 'lutime', 'lutimes', 'mkdir', 'mkdtemp', 'readlink', 'rename', 'rm', 'rmdir', 'symlink', 'unlink'])
 
 export function followsLink(call: string): boolean {
   return !ON_LINKS.has(call)
 }
 
 export function temporaryPath(node: SimulatedNode, prefix: Path): string {
-  return (
-    textOfPath(prefix) + Array.from({ length: 6 }, () => LETTERS[node.host.random.uint32() % LETTERS.length]).join('')
-  )
+  return textOfPath(prefix) + Array.from({ length: 6 }, () => LETTERS[node.host.random.uint32() % LETTERS.length]).join('')
 }
 
 export function endIfAborted(signal: AbortSignal | undefined): void {
@@ -160,10 +82,7 @@ export function isSimulated(subject: unknown): boolean {
 
 /** A service has no writable layer, since it shares its modules with the test. */
 export function refuseReal(node: SimulatedNode, call: string, target: string): never {
-  return node.host.refuse(
-    'a real file',
-    `write below /data, which is a disk of its own for each host, or use the program option. The call was ${call}(${target})`,
-  )
+  return node.host.refuse('a real file', `write below /data, which is a disk of its own for each host, or use the program option. The call was ${call}(${target})`)
 }
 
 /** The files of one process. The methods have the names and the arguments of Node's functions. */
@@ -193,29 +112,18 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
 
   *open(path: Path, flags?: string | number | null, mode?: Mode | null): Operation<number> {
     const given = flagsOf(flags)
-    return yield* this.#call(
-      'open',
-      [path],
-      (place) => {
-        const entry =
-          (given & O_CREAT) === 0
-            ? this.#disk.find(place)
-            : this.#disk.create(place, modeOf(mode ?? 0o666) & ~UMASK, (given & O_EXCL) !== 0)
-        if (entry instanceof DiskLink) throw new DiskError('ELOOP')
-        if (entry instanceof DiskFile && (given & O_DIRECTORY) !== 0) throw new DiskError('ENOTDIR')
-        if (entry instanceof DiskDirectory && ((given & O_ACCMODE) !== O_RDONLY || (given & O_CREAT) !== 0))
-          throw new DiskError('EISDIR')
-        if (entry instanceof DiskFile && (given & O_TRUNC) !== 0 && entry.contents.bytes.length > 0)
-          this.#disk.resize(entry, 0)
-        let descriptor = this.#first
-        while (this.#opened.has(descriptor)) descriptor++
-        if (descriptor >= this.#first + MOST_OPEN) throw fileError('EMFILE', 'open', textOfPath(path))
-        this.#opened.set(descriptor, { entry, flags: given, position: 0 })
-        return descriptor
-      },
-      'a moment',
-      (given & (O_EXCL | O_NOFOLLOW)) === 0,
-    )
+    return yield* this.#call('open', [path], (place) => {
+      const entry = (given & O_CREAT) === 0 ? this.#disk.find(place) : this.#disk.create(place, modeOf(mode ?? 0o666) & ~UMASK, (given & O_EXCL) !== 0)
+      if (entry instanceof DiskLink) throw new DiskError('ELOOP')
+      if (entry instanceof DiskFile && (given & O_DIRECTORY) !== 0) throw new DiskError('ENOTDIR')
+      if (entry instanceof DiskDirectory && ((given & O_ACCMODE) !== O_RDONLY || (given & O_CREAT) !== 0)) throw new DiskError('EISDIR')
+      if (entry instanceof DiskFile && (given & O_TRUNC) !== 0 && entry.contents.bytes.length > 0) this.#disk.resize(entry, 0)
+      let descriptor = this.#first
+      while (this.#opened.has(descriptor)) descriptor++
+      if (descriptor >= this.#first + MOST_OPEN) throw fileError('EMFILE', 'open', textOfPath(path))
+      this.#opened.set(descriptor, { entry, flags: given, position: 0 })
+      return descriptor
+    }, 'a moment', (given & (O_EXCL | O_NOFOLLOW)) === 0)
   }
 
   *close(descriptor: number): Operation<void> {
@@ -233,11 +141,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       const start = positionOf(position)
       let read = 0
       for (const { buffer, byteOffset, byteLength } of buffers) {
-        read += this.#readInto(
-          descriptor,
-          new Uint8Array(buffer, byteOffset, byteLength),
-          start === undefined ? undefined : start + read,
-        )
+        read += this.#readInto(descriptor, new Uint8Array(buffer, byteOffset, byteLength), start === undefined ? undefined : start + read)
       }
       return read
     })
@@ -246,12 +150,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   *write(descriptor: number, ...given: readonly unknown[]): Operation<number> {
     const { bytes, position } = writtenBy(given)
     const { flags } = this.#openAs(descriptor, 'write')
-    return yield* this.#call(
-      'write',
-      [],
-      () => this.#write(descriptor, bytes, position),
-      (flags & O_SYNC) === 0 ? 'a moment' : 'a sync',
-    )
+    return yield* this.#call('write', [], () => this.#write(descriptor, bytes, position), (flags & O_SYNC) === 0 ? 'a moment' : 'a sync')
   }
 
   *writev(descriptor: number, buffers: readonly NodeJS.ArrayBufferView[], position?: number | null): Operation<number> {
@@ -271,9 +170,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *ftruncate(descriptor: number, size: number | null = 0): Operation<void> {
-    yield* this.#call('ftruncate', [], () =>
-      this.#disk.resize(this.#fileFor(descriptor, 'ftruncate', O_WRONLY).entry, Math.max(0, size ?? 0)),
-    )
+    yield* this.#call('ftruncate', [], () => this.#disk.resize(this.#fileFor(descriptor, 'ftruncate', O_WRONLY).entry, Math.max(0, size ?? 0)))
   }
 
   *truncate(path: Path | number, size?: number | null): Operation<void> {
@@ -283,15 +180,13 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   *readFile(path: Path | number, options?: Options<ReadOptions>): Operation<Buffer | string> {
     const { flag = 'r', encoding, signal } = optionsOf(options)
     endIfAborted(signal)
-    const bytes = yield* this.#within(path, flag, undefined, (descriptor) =>
-      this.#call('read', [], () => {
-        const { entry, position } = this.#fileFor(descriptor, 'read', O_RDONLY)
-        endIfAborted(signal)
-        const read = Buffer.alloc(Math.max(0, entry.contents.bytes.length - position))
-        this.#readInto(descriptor, read, undefined)
-        return read
-      }),
-    )
+    const bytes = yield* this.#within(path, flag, undefined, (descriptor) => this.#call('read', [], () => {
+      const { entry, position } = this.#fileFor(descriptor, 'read', O_RDONLY)
+      endIfAborted(signal)
+      const read = Buffer.alloc(Math.max(0, entry.contents.bytes.length - position))
+      this.#readInto(descriptor, read, undefined)
+      return read
+    }))
     return decoded(inUserBuffer(bytes, options), encoding)
   }
 
@@ -301,8 +196,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     const bytes = typeof data === 'string' ? Buffer.from(data, (encoding || 'utf8') as BufferEncoding) : bytesOf(data)
     const files = this
     yield* this.#within(path, flag || 'w', mode, function* (descriptor) {
-      for (let written = 0; written < bytes.length; endIfAborted(signal))
-        written += yield* files.write(descriptor, bytes, written, CHUNK_BYTES)
+      for (let written = 0; written < bytes.length; endIfAborted(signal)) written += yield* files.write(descriptor, bytes, written, CHUNK_BYTES)
       if (flush) yield* files.fsync(descriptor)
     })
   }
@@ -314,9 +208,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   *copyFile(from: Path, to: Path, mode: number = 0): Operation<void> {
     try {
       const source = this.#layer.lookUp(resolve(textOfPath(from)), true)
-      const bytes = source.isReal
-        ? yield { takes: 'nothing', make: () => fs.readFileSync(textOfPath(from)) }
-        : yield* this.readFile(from)
+      const bytes = source.isReal ? yield { takes: 'nothing', make: () => fs.readFileSync(textOfPath(from)) } : yield* this.readFile(from)
       yield* this.writeFile(to, bytes, { flag: (mode & fs.constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx' })
       const copy = this.#layer.lookUp(resolve(textOfPath(to)), true).entry
       if (copy !== undefined && source.entry !== undefined) setMode(copy, source.entry.mode)
@@ -351,22 +243,13 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     yield* this.#call('rmdir', [path], (place) => this.#disk.removeDirectory(place))
   }
 
-  *rm(
-    path: Path,
-    { recursive = false, force = false }: { readonly recursive?: boolean; readonly force?: boolean } = {},
-  ): Operation<void> {
+  *rm(path: Path, { recursive = false, force = false }: { readonly recursive?: boolean; readonly force?: boolean } = {}): Operation<void> {
     try {
       const entry = yield* this.#call('lstat', [path], (place) => this.#disk.find(place))
       if (!(entry instanceof DiskDirectory)) return yield* this.unlink(path)
       if (!recursive) {
         const message = `Path is a directory: rm returned EISDIR (is a directory) ${textOfPath(path)}`
-        throw Object.assign(new Error(message), {
-          name: 'SystemError',
-          code: 'ERR_FS_EISDIR',
-          errno: 21,
-          syscall: 'rm',
-          path: textOfPath(path),
-        })
+        throw Object.assign(new Error(message), { name: 'SystemError', code: 'ERR_FS_EISDIR', errno: 21, syscall: 'rm', path: textOfPath(path) })
       }
       // Others may remove some of it meanwhile, and what they add is not removed.
       for (const name of entry.names()) yield* this.rm(`${textOfPath(path)}/${name}`, { recursive, force: true })
@@ -377,31 +260,19 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   /** With `recursive` it tells the first directory that it has made. */
-  *mkdir(
-    path: Path,
-    options?: Mode | { readonly recursive?: boolean; readonly mode?: Mode } | null,
-  ): Operation<string | undefined> {
-    const { recursive = false, mode: given = 0o777 } =
-      typeof options === 'number' || typeof options === 'string' ? { mode: options } : options || {}
+  *mkdir(path: Path, options?: Mode | { readonly recursive?: boolean; readonly mode?: Mode } | null): Operation<string | undefined> {
+    const { recursive = false, mode: given = 0o777 } = typeof options === 'number' || typeof options === 'string' ? { mode: options } : options || {}
     const mode = modeOf(given) & ~UMASK
-    return yield* this.#call(
-      'mkdir',
-      [path],
-      (place) => {
-        if (!recursive) return void this.#disk.makeDirectory(place, mode)
-        // It does not create the target of a symbolic link.
-        if (this.#layer.isInUse && this.#layer.lookUp(resolve(textOfPath(path)), true).isDangling)
-          this.#disk.find(place)
-        const missing = place.findIndex((_, index) => this.#found(place.slice(0, index + 1), true) === undefined)
-        if (this.#found(place, true) instanceof DiskFile) throw new DiskError('EEXIST')
-        if (missing === -1) return undefined
-        for (let length = missing + 1; length <= place.length; length++)
-          this.#disk.makeDirectory(place.slice(0, length), mode)
-        return resolve(textOfPath(path), ...place.slice(missing + 1).map(() => '..'))
-      },
-      'a moment',
-      recursive,
-    )
+    return yield* this.#call('mkdir', [path], (place) => {
+      if (!recursive) return void this.#disk.makeDirectory(place, mode)
+      // It does not create the target of a symbolic link.
+      if (this.#layer.isInUse && this.#layer.lookUp(resolve(textOfPath(path)), true).isDangling) this.#disk.find(place)
+      const missing = place.findIndex((_, index) => this.#found(place.slice(0, index + 1), true) === undefined)
+      if (this.#found(place, true) instanceof DiskFile) throw new DiskError('EEXIST')
+      if (missing === -1) return undefined
+      for (let length = missing + 1; length <= place.length; length++) this.#disk.makeDirectory(place.slice(0, length), mode)
+      return resolve(textOfPath(path), ...place.slice(missing + 1).map(() => '..'))
+    }, 'a moment', recursive)
   }
 
   *mkdtemp(prefix: Path, options?: Options<unknown>): Operation<Buffer | string> {
@@ -410,10 +281,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     return named(path, optionsOf(options).encoding)
   }
 
-  *readdir(
-    path: Path,
-    options?: Options<{ readonly withFileTypes?: boolean; readonly recursive?: boolean }>,
-  ): Operation<readonly unknown[]> {
+  *readdir(path: Path, options?: Options<{ readonly withFileTypes?: boolean; readonly recursive?: boolean }>): Operation<readonly unknown[]> {
     const { withFileTypes = false, recursive = false, encoding } = optionsOf(options)
     return yield* this.#call('scandir', [path], (place) => {
       const found = this.#disk.find(place)
@@ -423,18 +291,10 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       for (const { found: folder, within } of folders) {
         for (const name of folder.names().sort()) {
           const entry = withFileTypes || recursive ? folder.get(name) : undefined
-          if (withFileTypes)
-            names.push(
-              direntOf(
-                named(name, encoding),
-                entry,
-                within === '' ? textOfPath(path) : join(textOfPath(path), within.slice(0, -1)),
-              ),
-            )
+          if (withFileTypes) names.push(direntOf(named(name, encoding), entry, within === '' ? textOfPath(path) : join(textOfPath(path), within.slice(0, -1))))
           else names.push(named(`${within}${name}`, encoding))
           if (!recursive) continue
-          const below =
-            entry instanceof DiskLink ? this.#layer.lookUp(join(pathTo(place), within, name), true).entry : entry
+          const below = entry instanceof DiskLink ? this.#layer.lookUp(join(pathTo(place), within, name), true).entry : entry
           if (below instanceof DiskDirectory) folders.push({ found: below, within: `${within}${name}${sep}` })
         }
       }
@@ -454,9 +314,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *fstat(descriptor: number, options?: StatOptions): Operation<unknown> {
-    return yield* this.#call('fstat', [], () =>
-      this.#layer.image.statsOf(this.#openAs(descriptor, 'fstat').entry, options),
-    )
+    return yield* this.#call('fstat', [], () => this.#layer.image.statsOf(this.#openAs(descriptor, 'fstat').entry, options))
   }
 
   /** The disk has no size. A program sees 64 GiB of ext4, of which half is free unless the disk is full. */
@@ -465,19 +323,8 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     return yield* this.#call('statfs', [path], (place) => {
       this.#disk.find(place)
       const free = this.#disk.isFull ? 0 : 1 << 23
-      const fields = {
-        type: 0xef53,
-        bsize: 4096,
-        frsize: 4096,
-        blocks: 1 << 24,
-        bfree: free,
-        bavail: free,
-        files: 1 << 22,
-        ffree: 1 << 21,
-      }
-      return Object.fromEntries(
-        Object.entries(fields).map(([name, value]) => [name, options?.bigint === true ? BigInt(value) : value]),
-      )
+      const fields = { type: 0xef53, bsize: 4096, frsize: 4096, blocks: 1 << 24, bfree: free, bavail: free, files: 1 << 22, ffree: 1 << 21 }
+      return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, options?.bigint === true ? BigInt(value) : value]))
     })
   }
 
@@ -485,8 +332,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   *access(path: Path, mode?: number | null): Operation<void> {
     yield* this.#call('access', [path], (place) => {
       const entry = this.#disk.find(place)
-      if (((mode ?? 0) & fs.constants.X_OK) !== 0 && entry instanceof DiskFile && (entry.mode & 0o111) === 0)
-        throw fileError('EACCES', 'access', textOfPath(path))
+      if (((mode ?? 0) & fs.constants.X_OK) !== 0 && entry instanceof DiskFile && (entry.mode & 0o111) === 0) throw fileError('EACCES', 'access', textOfPath(path))
     })
   }
 
@@ -543,9 +389,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *futimes(descriptor: number, read: Time, modified: Time): Operation<void> {
-    yield* this.#call('futime', [], () =>
-      setTimes(this.#openAs(descriptor, 'futime').entry, read, modified, this.#nowMs),
-    )
+    yield* this.#call('futime', [], () => setTimes(this.#openAs(descriptor, 'futime').entry, read, modified, this.#nowMs))
   }
 
   get #isProgram(): boolean {
@@ -557,24 +401,15 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   /** A call to the system. `make` is given the places of the paths, which its error names. */
-  *#call<Result>(
-    call: string,
-    paths: readonly Path[],
-    make: (...places: [DiskPath, DiskPath]) => Result,
-    takes: SystemCall['takes'] = 'a moment',
-    follows = followsLink(call),
-  ): Operation<Result> {
+  *#call<Result>(call: string, paths: readonly Path[], make: (...places: [DiskPath, DiskPath]) => Result, takes: SystemCall['takes'] = 'a moment', follows = followsLink(call)): Operation<Result> {
     if (paths.includes('')) throw fileError('ENOENT', call, ...paths.map(textOfPath))
     const targets = paths.map((path) => this.#target(call, textOfPath(path)))
     return (yield {
       takes,
       make: () => {
         try {
-          const places = targets.map((target) =>
-            typeof target === 'string' ? this.#layer.lookUp(target, follows).place : target,
-          )
-          if (places.flat().some((name) => Buffer.byteLength(name) > MOST_NAME_BYTES))
-            throw new DiskError('ENAMETOOLONG')
+          const places = targets.map((target) => (typeof target === 'string' ? this.#layer.lookUp(target, follows).place : target))
+          if (places.flat().some((name) => Buffer.byteLength(name) > MOST_NAME_BYTES)) throw new DiskError('ENAMETOOLONG')
           return make(...(places as [DiskPath, DiskPath]))
         } catch (error) {
           throw error instanceof DiskError ? fileError(error.code, call, ...paths.map(textOfPath)) : error
@@ -594,12 +429,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   /** Does something with a file that it opens and closes, or that is open already. */
-  *#within<Result>(
-    path: Path | number,
-    flags: string | number,
-    mode: Mode | undefined,
-    use: (descriptor: number) => Operation<Result>,
-  ): Operation<Result> {
+  *#within<Result>(path: Path | number, flags: string | number, mode: Mode | undefined, use: (descriptor: number) => Operation<Result>): Operation<Result> {
     if (typeof path === 'number') return yield* use(path)
     const descriptor = yield* this.open(path, flags, mode)
     try {
@@ -646,7 +476,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   #write(descriptor: number, bytes: Uint8Array, position: number | undefined): number {
     const opened = this.#fileFor(descriptor, 'write', O_WRONLY)
     const { entry, flags } = opened
-    const at = (flags & O_APPEND) === 0 ? (position ?? opened.position) : entry.contents.bytes.length
+    const at = (flags & O_APPEND) === 0 ? position ?? opened.position : entry.contents.bytes.length
     const written = this.#disk.write(entry, at, bytes)
     if (position === undefined) opened.position = at + written
     if ((flags & O_SYNC) !== 0) this.#disk.sync(entry, this.#disk.lastChange)

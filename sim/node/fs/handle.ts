@@ -162,11 +162,7 @@ export class FileHandle extends EventEmitter {
   }
 
   /** The stream reaches the file only through this handle. Closing either closes the other, the stream by `end`. */
-  #stream<Stream extends EventEmitter>(
-    create: (path: string, options: object) => Stream,
-    options: object | undefined,
-    end: (stream: Stream) => void,
-  ): Stream {
+  #stream<Stream extends EventEmitter>(create: (path: string, options: object) => Stream, options: object | undefined, end: (stream: Stream) => void): Stream {
     let isReleased = false
     const release = (): void => {
       if (isReleased) return
@@ -174,15 +170,10 @@ export class FileHandle extends EventEmitter {
       this.off('close', onClose)
       this.#release()
     }
-    const transfer =
-      (name: FileCall) =>
-      (_: number, data: unknown, ...rest: unknown[]): void => {
-        const done = rest.pop() as Done
-        this.#do(name, data, ...rest).then(
-          (count) => done(null, count, data),
-          (error) => done(error, 0, data),
-        )
-      }
+    const transfer = (name: FileCall) => (_: number, data: unknown, ...rest: unknown[]): void => {
+      const done = rest.pop() as Done
+      this.#do(name, data, ...rest).then((count) => done(null, count, data), (error) => done(error, 0, data))
+    }
     const calls = {
       read: transfer('read'),
       write: transfer('write'),

@@ -20,16 +20,7 @@ import { patchGlob } from './glob.ts'
 import { patchTemporaryFiles } from './temporary.ts'
 import { patchWatchers } from './watchers.ts'
 import { type Done, invalidType, isPath, optionsOf, type Path, type WriteOptions } from './values.ts'
-import {
-  endIfAborted,
-  type FileCall,
-  isSimulated,
-  OPENED,
-  type Operation,
-  READING,
-  type SystemCall,
-  WRITING,
-} from './files.ts'
+import { endIfAborted, type FileCall, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
 import { Timeout } from '../time/timeout.ts'
 
 /** Those of a process, from its first call on. */
@@ -49,46 +40,33 @@ export function answerFiles(): void {
   for (const name of ['open', 'opendir', ...READING, ...WRITING, ...OPENED] as const) {
     const twin = Reflect.get(fs, `${name}Sync`) as (...given: readonly unknown[]) => unknown
     real.set(name, twin.bind(fs))
-    answer<unknown, unknown[]>(fs, `${name}Sync`, (node, given) =>
-      atOnce(node, operationOf(node, name, argumentsOf(name, 'sync', given))),
-    )
+    answer<unknown, unknown[]>(fs, `${name}Sync`, (node, given) => atOnce(node, operationOf(node, name, argumentsOf(name, 'sync', given))))
     answer<unknown, unknown[]>(fs, name, (node, given) => callingBack(node, name, given))
     answer<unknown, unknown[]>(fs.promises, name, async (node, [subject, ...given], _, original) => {
-      if (subject instanceof FileHandle && (name === 'readFile' || name === 'writeFile' || name === 'appendFile'))
-        return Reflect.apply(subject[name], subject, given)
+      if (subject instanceof FileHandle && (name === 'readFile' || name === 'writeFile' || name === 'appendFile')) return Reflect.apply(subject[name], subject, given)
       // This form takes no descriptor, so Node rejects it.
       if (typeof subject === 'number') return original(subject, ...given)
       const ask = async (asked: Call, ...others: readonly unknown[]): Promise<unknown> => {
         node.refuseOthers('an open file')
         const passed = argumentsOf(asked, 'promise', others)
-        if ((asked === 'writeFile' || asked === 'appendFile') && isInPieces(passed[1]))
-          return writePieces(ask, asked, passed)
+        if ((asked === 'writeFile' || asked === 'appendFile') && isInPieces(passed[1])) return writePieces(ask, asked, passed)
         return promised(node, operationOf(node, asked, passed))
       }
       const result = await ask(name, subject, ...given)
-      return name === 'open'
-        ? new FileHandle(result as number, boundTo(node, ask as Callable, visitDisk) as Ask)
-        : result
+      return name === 'open' ? new FileHandle(result as number, boundTo(node, ask as Callable, visitDisk) as Ask) : result
     })
   }
   for (const name of ['openAsBlob', 'openAsBlobSync']) {
     // Node's own blob would read the file later, in real time. It is created only for its errors.
-    answer<unknown, [path: unknown, options?: { readonly type?: string }]>(
-      fs,
-      name,
-      (node, [path, options], _, original) => {
-        const isProgram = node.host.control.program !== undefined
-        if (!isProgram && isSimulated(path)) node.host.refuse(`fs.${name}`, 'use readFile and new Blob()')
-        // A program's file may be only on its disk, so one that is always there stands in for it.
-        const checked = isProgram && isPath(path) && fs.existsSync(path as string) ? process.execPath : path
-        const opened = runHandler(() => original(checked, options))
-        const read = (): Blob =>
-          new Blob([atOnce(node, operationOf(node, 'readFile', [path])) as Buffer<ArrayBuffer>], {
-            type: options?.type || '',
-          })
-        return name === 'openAsBlob' ? Promise.resolve(opened).then(read) : read()
-      },
-    )
+    answer<unknown, [path: unknown, options?: { readonly type?: string }]>(fs, name, (node, [path, options], _, original) => {
+      const isProgram = node.host.control.program !== undefined
+      if (!isProgram && isSimulated(path)) node.host.refuse(`fs.${name}`, 'use readFile and new Blob()')
+      // A program's file may be only on its disk, so one that is always there stands in for it.
+      const checked = isProgram && isPath(path) && fs.existsSync(path as string) ? process.execPath : path
+      const opened = runHandler(() => original(checked, options))
+      const read = (): Blob => new Blob([atOnce(node, operationOf(node, 'readFile', [path])) as Buffer<ArrayBuffer>], { type: options?.type || '' })
+      return name === 'openAsBlob' ? Promise.resolve(opened).then(read) : read()
+    })
   }
   for (const name of ['createReadStream', 'createWriteStream'] as const) {
     answer<unknown, [path: unknown, options?: unknown]>(fs, name, (node, [path, options], _, original) => {
@@ -96,22 +74,14 @@ export function answerFiles(): void {
         // A stream opens its file in a later tick, when the stack no longer shows whether a package asked.
         const error = terminalError(node, name === 'createReadStream')
         const open = (...given: unknown[]): void => (given.at(-1) as Done)(error)
-        return original(path, {
-          ...optionsOf(options as object),
-          fs: { open, read: fs.read, write: fs.write, close: fs.close },
-        })
+        return original(path, { ...optionsOf(options as object), fs: { open, read: fs.read, write: fs.write, close: fs.close } })
       }
       const { fd } = Object(options) as { readonly fd?: unknown }
       return fd instanceof FileHandle ? fd[name](options as object) : original(path, options)
     })
   }
-  for (const form of [fs.realpath, fs.realpathSync])
-    answer<unknown, unknown[]>(form, 'native', (_, given) => Reflect.apply(form, fs, given) as unknown)
-  for (const [holder, key] of [
-    [fs, 'lchmod'],
-    [fs, 'lchmodSync'],
-    [fs.promises, 'lchmod'],
-  ] as const) {
+  for (const form of [fs.realpath, fs.realpathSync]) answer<unknown, unknown[]>(form, 'native', (_, given) => Reflect.apply(form, fs, given) as unknown)
+  for (const [holder, key] of [[fs, 'lchmod'], [fs, 'lchmodSync'], [fs.promises, 'lchmod']] as const) {
     answer(holder, key, ({ host }) => host.refuse(`fs.${key}`, 'use fs.chmod, as on Linux'))
   }
   patchGlob()
@@ -122,36 +92,21 @@ export function answerFiles(): void {
 
 /** Only the functions that return promises take such data. */
 function isInPieces(data: unknown): data is Iterable<unknown> {
-  return (
-    typeof data === 'object' &&
-    data !== null &&
-    !ArrayBuffer.isView(data) &&
-    (Symbol.iterator in data || Symbol.asyncIterator in data)
-  )
+  return typeof data === 'object' && data !== null && !ArrayBuffer.isView(data) && (Symbol.iterator in data || Symbol.asyncIterator in data)
 }
 
 /** Closes the descriptor only if it has opened it. */
-async function writePieces(
-  ask: Ask,
-  name: 'writeFile' | 'appendFile',
-  [target, pieces, options]: readonly unknown[],
-): Promise<void> {
+async function writePieces(ask: Ask, name: 'writeFile' | 'appendFile', [target, pieces, options]: readonly unknown[]): Promise<void> {
   validateOptions(name, [target, '', options], callReal)
   const { flag, mode, flush, encoding, signal } = optionsOf(options as WriteOptions)
   endIfAborted(signal)
   // A stream may fail while the file is being opened. The loop then throws its error.
   if (pieces instanceof EventEmitter) pieces.once('error', () => {})
-  const descriptor =
-    typeof target === 'number' ? target : await ask('open', target, flag || (name === 'appendFile' ? 'a' : 'w'), mode)
+  const descriptor = typeof target === 'number' ? target : await ask('open', target, flag || (name === 'appendFile' ? 'a' : 'w'), mode)
   try {
     endIfAborted(signal)
     for await (const piece of pieces as AsyncIterable<string>) {
-      await ask(
-        'writeFile',
-        descriptor,
-        ArrayBuffer.isView(piece) ? piece : Buffer.from(piece, (encoding || 'utf8') as BufferEncoding),
-        signal && { signal },
-      )
+      await ask('writeFile', descriptor, ArrayBuffer.isView(piece) ? piece : Buffer.from(piece, (encoding || 'utf8') as BufferEncoding), signal && { signal })
     }
     if (flush === true) await ask('fsync', descriptor)
   } finally {
@@ -167,9 +122,7 @@ function argumentsOf(name: Call, form: Form, given: readonly unknown[]): readonl
 function operationOf(node: SimulatedNode, name: Call, given: readonly unknown[]): Operation<unknown> {
   if (name === 'opendir') {
     if (hasInvalidTarget('readdir', given)) runHandler(() => callReal(name, given))
-    return openDirectory(node, given[0] as Path, given[1], (options) =>
-      operationOf(node, 'readdir', [given[0], options]),
-    )
+    return openDirectory(node, given[0] as Path, given[1], (options) => operationOf(node, 'readdir', [given[0], options]))
   }
   // Node's own function throws here, except that `exists` returns false.
   if (hasInvalidTarget(name, given)) return completed(runHandler(() => callReal(name, given)))
@@ -186,17 +139,13 @@ function* completed(result: unknown): Operation<unknown> {
 function callingBack(node: SimulatedNode, name: Call, given: readonly unknown[]): void {
   const last = given.findLastIndex((each) => typeof each === 'function')
   // Only `close` may go without a callback.
-  if (last === -1 && (name !== 'close' || given[1] !== undefined))
-    throw invalidType('cb', 'function', name === 'close' ? given[1] : undefined)
+  if (last === -1 && (name !== 'close' || given[1] !== undefined)) throw invalidType('cb', 'function', name === 'close' ? given[1] : undefined)
   const done = (given[last] ?? throwIfFailed) as Done
   const passed = argumentsOf(name, 'callback', last === -1 ? given : given.slice(0, last))
-  if (name === 'exists')
-    return inTime(node, operationOf(node, name, [passed[0]]), (_, isThere) => done(isThere === true))
+  if (name === 'exists') return inTime(node, operationOf(node, name, [passed[0]]), (_, isThere) => done(isThere === true))
   // Who reads or writes is also told which buffer that was.
   const told = ['read', 'readv', 'write', 'writev'].includes(name) ? [passed[1]] : []
-  inTime(node, operationOf(node, name, passed), (error, result) =>
-    error === null ? done(null, ...(result === undefined ? [] : [result]), ...told) : done(error),
-  )
+  inTime(node, operationOf(node, name, passed), (error, result) => (error === null ? done(null, ...(result === undefined ? [] : [result]), ...told) : done(error)))
 }
 
 function throwIfFailed(error: unknown): void {
@@ -204,9 +153,7 @@ function throwIfFailed(error: unknown): void {
 }
 
 function promised(node: SimulatedNode, operation: Operation<unknown>): Promise<unknown> {
-  return new Promise((resolve, reject) =>
-    inTime(node, operation, (error, result) => (error === null ? resolve(result) : reject(error as Error))),
-  )
+  return new Promise((resolve, reject) => inTime(node, operation, (error, result) => (error === null ? resolve(result) : reject(error as Error))))
 }
 
 /** The process does nothing else meanwhile, and stands still where a sync takes long. */
@@ -256,16 +203,11 @@ function inTime(node: SimulatedNode, operation: Operation<unknown>, done: Done):
 }
 
 /** Makes a call to the system, and returns how the operation goes on with what came of it. */
-function made(
-  { host: { process } }: SimulatedNode,
-  operation: Operation<unknown>,
-  { takes, make }: SystemCall,
-): () => IteratorResult<SystemCall, unknown> {
+function made({ host: { process } }: SimulatedNode, operation: Operation<unknown>, { takes, make }: SystemCall): () => IteratorResult<SystemCall, unknown> {
   try {
     if (takes === 'nothing') return resumed(make())
     // Its code may still finish a turn, but the system does nothing for it any more.
-    if (process.ended)
-      throw new Error(`the process of ${process.machine.name} has ended. Use sim.call() to reach a running process`)
+    if (process.ended) throw new Error(`the process of ${process.machine.name} has ended. Use sim.call() to reach a running process`)
     const { disk } = process
     const before = disk.lastChange
     const result = make()

@@ -39,9 +39,7 @@ interface Dispatcher {
 }
 
 /** Undici finds its pool here, whichever copy of it asks; newer ones under another number. */
-const PLACES: readonly symbol[] = ['undici.globalDispatcher.2', 'undici.globalDispatcher.1'].map((name) =>
-  Symbol.for(name),
-)
+const PLACES: readonly symbol[] = ['undici.globalDispatcher.2', 'undici.globalDispatcher.1'].map((name) => Symbol.for(name))
 
 export async function answerFetch(): Promise<void> {
   // Node keeps timings of 250 requests, and tells on a real timer when there are more. A copy of undici hands them in here.
@@ -62,8 +60,7 @@ export async function answerFetch(): Promise<void> {
     const shared = Reflect.get(mainGlobal, place) as Dispatcher | undefined
     if (shared === undefined) continue
     // Since undici 8, the older place holds an adapter around the pool in the newer one.
-    if (pool !== undefined && shared.constructor.name.endsWith('Dispatcher1Wrapper'))
-      Reflect.set(mainGlobal, place, new shared.constructor(pool))
+    if (pool !== undefined && shared.constructor.name.endsWith('Dispatcher1Wrapper')) Reflect.set(mainGlobal, place, new shared.constructor(pool))
     else Reflect.set(mainGlobal, place, (pool = poolOfEach(shared)))
   }
   if (pool !== undefined) await compileParser(pool)
@@ -125,13 +122,7 @@ function connect(node: SimulatedNode, { hostname, protocol, port }: Target, conn
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
     remaskFrames(socket)
     const timer = setTimeout(() => {
-      socket.destroy(
-        failure(
-          'ConnectTimeoutError',
-          'UND_ERR_CONNECT_TIMEOUT',
-          `Connect Timeout Error (attempted address: ${hostname}:${target.port}, timeout: ${CONNECT_MS}ms)`,
-        ),
-      )
+      socket.destroy(failure('ConnectTimeoutError', 'UND_ERR_CONNECT_TIMEOUT', `Connect Timeout Error (attempted address: ${hostname}:${target.port}, timeout: ${CONNECT_MS}ms)`))
     }, CONNECT_MS)
     const settled = (error: Error | null): void => {
       clearTimeout(timer)

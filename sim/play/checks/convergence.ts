@@ -21,11 +21,7 @@ interface Converged {
 /**
  * Runs until all views agree. Rejects with what is missing where that takes longer than `withinMs`, and when a rule is broken.
  */
-export async function converge<S, M>(
-  sim: Simulation<S, M>,
-  withinMs: number,
-  metadata: RecentMetadata<S, M>,
-): Promise<Converged> {
+export async function converge<S, M>(sim: Simulation<S, M>, withinMs: number, metadata: RecentMetadata<S, M>): Promise<Converged> {
   const fromMs = sim.now
   try {
     await sim.runUntilAgreed(sim.views(metadata.fromNow()), withinMs)
@@ -41,9 +37,7 @@ export async function converge<S, M>(
 
 /** Runs until all views agree, or for `withinMs`. Undefined in the second case. */
 export async function convergeIfPossible<S, M>(
-  sim: Simulation<S, M>,
-  withinMs: number,
-  metadata: RecentMetadata<S, M>,
+  sim: Simulation<S, M>, withinMs: number, metadata: RecentMetadata<S, M>,
 ): Promise<{ readonly atMs: number; readonly tookMs: number } | undefined> {
   const fromMs = sim.now
   const views = sim.views(metadata.fromNow())
@@ -54,11 +48,7 @@ export async function convergeIfPossible<S, M>(
 }
 
 /** Runs on after convergence. Rejects if the views no longer agree in the end, and when a rule is broken. */
-export async function stayConverged<S, M>(
-  sim: Simulation<S, M>,
-  forMs: number,
-  metadata: RecentMetadata<S, M>,
-): Promise<void> {
+export async function stayConverged<S, M>(sim: Simulation<S, M>, forMs: number, metadata: RecentMetadata<S, M>): Promise<void> {
   const convergedMs = sim.now
   await sim.run(forMs)
   const views = sim.views(metadata.allowingLag())

@@ -26,14 +26,9 @@ export function checkStrangers<S, M>({ seed, now }: Simulation<S, M>, { believed
   const sent = strangers.reduce((sum, stranger) => sum + stranger.sent.bytes, 0)
   const problems = [
     ...believed.map(({ observer, name }) => `${observer} lists ${name}, which was forged`),
-    ...strangers
-      .filter(({ inbox }) => inbox.bytes > MOST_TIMES * sent)
-      .map(
-        ({ address, inbox }) =>
-          `${address}, where no member is, was sent ${inbox.bytes} bytes, and attackers have sent ${sent}`,
-      ),
+    ...strangers.filter(({ inbox }) => inbox.bytes > MOST_TIMES * sent)
+      .map(({ address, inbox }) => `${address}, where no member is, was sent ${inbox.bytes} bytes, and attackers have sent ${sent}`),
   ]
   const [first] = problems
-  if (first !== undefined)
-    throw new SimulationError('SIMULATION_CHECK', `${NAME}: ${first}\nSeed ${seed}, by ${now} ms.`, { checker: NAME })
+  if (first !== undefined) throw new SimulationError('SIMULATION_CHECK', `${NAME}: ${first}\nSeed ${seed}, by ${now} ms.`, { checker: NAME })
 }

@@ -52,8 +52,7 @@ export const REQUESTED_PER_SECOND = 20
 /** Probe intervals for which a refutation suggests that other suspicions are false too. */
 const REFUTED_WITHIN = 5
 
-export interface DetectorParts
-  extends NameConflictParts, ProbeTimingParts, ProbeSenderParts, ProbeResultsParts, HelpersParts, BrokenLinksParts {
+export interface DetectorParts extends NameConflictParts, ProbeTimingParts, ProbeSenderParts, ProbeResultsParts, HelpersParts, BrokenLinksParts {
   readonly roster: ProbeResultsParts['roster'] & BrokenLinksParts['roster']
   readonly rotation: Rotation<Entry>
   readonly sequences: Sequences
@@ -136,13 +135,7 @@ export class Detector {
 
   earliest(now: Instant): Instant {
     const doubtAt = this.#doubted.size > 0 ? this.#doubts.readyAt(now) : Infinity
-    const outOfTurnAt = Math.min(
-      this.#ring.missedAt,
-      this.conflict.nextProbeAt,
-      this.search.nextAt,
-      this.links.nextAt,
-      doubtAt,
-    )
+    const outOfTurnAt = Math.min(this.#ring.missedAt, this.conflict.nextProbeAt, this.search.nextAt, this.links.nextAt, doubtAt)
     return Math.min(this.#nextRound, this.#prober.earliest(), outOfTurnAt) as Instant
   }
 
@@ -225,8 +218,7 @@ export class Detector {
 
   /** A member whose stream data arrives is running, so a missing ack is probably packet loss, and worth another ping (P10). */
   onData(sender: Life, now: Instant): void {
-    for (const probe of this.#prober.takeRetries(sender, now))
-      if (this.#parts.budget.take('retry', now)) this.sender.ping(probe, now)
+    for (const probe of this.#prober.takeRetries(sender, now)) if (this.#parts.budget.take('retry', now)) this.sender.ping(probe, now)
   }
 
   /**

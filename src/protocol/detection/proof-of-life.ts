@@ -19,20 +19,7 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
-import {
-  type Address,
-  AMPLIFICATION,
-  type Claim,
-  type Codec,
-  type Digest,
-  type Instant,
-  later,
-  type Life,
-  type Message,
-  sameAddress,
-  type Sequence,
-  type Update,
-} from '../types.ts'
+import { type Address, AMPLIFICATION, type Claim, type Codec, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
 import { isReplyTo, retryOf, type Sequences } from './sequences.ts'
 import type { ReplyTimes } from './reply-times.ts'
 
@@ -171,9 +158,7 @@ export class ProofOfLife {
     if (held === undefined) return true
     if (compareClaims(claim, held.claim) <= 0) return false
     const { shown, verdict } = held
-    return (
-      isAhead || verdict === 'gone' || shown?.instance !== claim.instance || !sameAddress(shown.address, claim.address)
-    )
+    return isAhead || verdict === 'gone' || shown?.instance !== claim.instance || !sameAddress(shown.address, claim.address)
   }
 
   /**
@@ -183,12 +168,7 @@ export class ProofOfLife {
   isBelieved({ state, instance, address }: Claim, held: Entry | undefined, teller: Entry): boolean {
     if (held?.reachability.lostAt === undefined || teller.reachability.lostAt === undefined) return false
     const { verdict, claim, shown, returns, roundTrip } = held
-    const isBack =
-      state === 'alive' &&
-      verdict === 'gone' &&
-      claim.state === 'failed' &&
-      shown?.instance === instance &&
-      sameAddress(shown.address, address)
+    const isBack = state === 'alive' && verdict === 'gone' && claim.state === 'failed' && shown?.instance === instance && sameAddress(shown.address, address)
     const isLostTogether = areLostTogether(held.reachability.lostAt, teller.reachability.lostAt, this.#parts.settings)
     return isBack && isLostTogether && (returns === 0 || roundTrip !== undefined)
   }
@@ -215,8 +195,7 @@ export class ProofOfLife {
     else if (held === undefined) this.#rumoured.add(key)
     pay(unproven, allowance, (terms.isPaidAlone ? 2 : 1) * unproven.price)
     this.#goOn(unproven, now)
-    if (this.#unproven.size > UNPROVEN_LIMIT)
-      this.#forget((this.#rumoured.keys().next().value ?? this.#unproven.keys().next().value) as string)
+    if (this.#unproven.size > UNPROVEN_LIMIT) this.#forget((this.#rumoured.keys().next().value ?? this.#unproven.keys().next().value) as string)
   }
 
   /**
@@ -256,9 +235,7 @@ export class ProofOfLife {
   /** The same for the ack to an introduction that was sent to that address. */
   confirm(answerer: Life, address: Address, askedAt: Instant): Proof | undefined {
     const unproven = this.#find(answerer)
-    return unproven && sameAddress(unproven.update.claim.address, address)
-      ? this.#prove(unproven, answerer, askedAt, undefined)
-      : undefined
+    return unproven && sameAddress(unproven.update.claim.address, address) ? this.#prove(unproven, answerer, askedAt, undefined) : undefined
   }
 
   /** The number for that instance to ack, if it has just introduced itself from the address that it claims. */
@@ -287,11 +264,7 @@ export class ProofOfLife {
   /** Whether this life was asked where it says it is, and has not answered in time. */
   isSilent(life: Life, now: Instant): boolean {
     const unproven = this.#find(life)
-    return (
-      unproven !== undefined &&
-      unproven.asked > 0 &&
-      now - unproven.askedAt >= this.#parts.settings.requestTimeoutMs + this.#parts.budget.graceMs
-    )
+    return unproven !== undefined && unproven.asked > 0 && now - unproven.askedAt >= this.#parts.settings.requestTimeoutMs + this.#parts.budget.graceMs
   }
 
   /** What members report of an instance that has not answered here yet. */
@@ -305,13 +278,8 @@ export class ProofOfLife {
       if (key === undefined) return
       const unproven = this.#unproven.get(key) as Unproven
       // Members may have told of it meanwhile.
-      const {
-        update: { claim },
-        terms,
-        until,
-      } = unproven
-      if (now < until && this.isWanted(claim, this.#parts.members.get(claim.name), terms.isAhead))
-        this.#goOn(unproven, now)
+      const { update: { claim }, terms, until } = unproven
+      if (now < until && this.isWanted(claim, this.#parts.members.get(claim.name), terms.isAhead)) this.#goOn(unproven, now)
       else this.#forget(key)
     }
   }
@@ -327,14 +295,7 @@ export class ProofOfLife {
   }
 
   #prove(unproven: Unproven, answerer: Life, askedAt: Instant, tookMs: number | undefined): Proof | undefined {
-    const {
-      key,
-      update,
-      terms: { isAhead, isKnownToOthers = false },
-      others,
-      isIntroduced,
-      isOwedClaim = false,
-    } = unproven
+    const { key, update, terms: { isAhead, isKnownToOthers = false }, others, isIntroduced, isOwedClaim = false } = unproven
     this.#forget(key)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
     return { updates: [update, ...others], askedAt, isKnownToOthers, isIntroduced, isOwedClaim, tookMs }
@@ -346,30 +307,12 @@ export class ProofOfLife {
     const price = writer.weigh(questionTo(update.claim, sequence, members.digest(now)))
     const until = later(now, settings.updateLifetimeMs)
     const waitMs = FIRST_WAIT * settings.requestTimeoutMs
-    return {
-      key,
-      update,
-      terms,
-      others: [],
-      sequence,
-      price,
-      credit: 0,
-      asked: 0,
-      askedAt: now,
-      isIntroduced: false,
-      askAt: now,
-      waitMs,
-      until,
-    }
+    return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, isIntroduced: false, askAt: now, waitMs, until }
   }
 
   /** Asks if it is time and paid for. */
   #goOn(unproven: Unproven, now: Instant): void {
-    const {
-      update: { claim },
-      sequence,
-      price,
-    } = unproven
+    const { update: { claim }, sequence, price } = unproven
     const { settings, members, writer, budget, replyTimes } = this.#parts
     // That is a reply, like an ack: the newcomer's `start()` waits for it.
     const isAwaited = unproven.asked === 0 && unproven.terms.isItsWord === true

@@ -53,7 +53,7 @@ export class Reach {
 
   /** An ack has come straight from whom this member asked. `unreached`: that one has asked in vain where this member says it is. */
   acknowledged(unreached: boolean, now: Instant): void {
-    this.#unreachedSince = unreached ? (this.#unreachedSince ?? now) : undefined
+    this.#unreachedSince = unreached ? this.#unreachedSince ?? now : undefined
   }
 
   /** A ping for this very life, or a greeting to this address, has come in. */
@@ -118,8 +118,7 @@ export class Reach {
 
   /** Whether others should have asked by now, and have not. While nobody was there, nobody could. */
   fails(now: Instant): boolean {
-    if (this.#toldSince === undefined || this.#heardSince === undefined || this.works(now) || this.#isPause(now))
-      return false
+    if (this.#toldSince === undefined || this.#heardSince === undefined || this.works(now) || this.#isPause(now)) return false
     return now - Math.max(this.#toldSince, this.#heardSince) >= this.#askedWithinMs
   }
 }

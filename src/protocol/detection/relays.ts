@@ -68,20 +68,13 @@ export class Relays implements Task {
    *
    * `replyBytes` is what may be sent back (A1): infinite if the sender is a member at its listed address.
    */
-  onPingReq(
-    prober: string,
-    request: Extract<Message, { kind: 'ping-req' }>,
-    from: Address,
-    replyBytes: number,
-    now: Instant,
-  ): void {
+  onPingReq(prober: string, request: Extract<Message, { kind: 'ping-req' }>, from: Address, replyBytes: number, now: Instant): void {
     const { members, writer, counters, sequences, settings, queue, gossip } = this.#parts
     const entry = members.get(request.target)
     const isVerified = replyBytes === Infinity
     const ackBytes = isVerified ? 0 : writer.weigh(this.#ack(request.sequence, entry?.shown, now))
     // `shown` is undefined for this member itself.
-    if (entry?.shown?.instance !== request.targetInstance || ackBytes > replyBytes)
-      return void counters.ignored.stranger++
+    if (entry?.shown?.instance !== request.targetInstance || ackBytes > replyBytes) return void counters.ignored.stranger++
     const sequence = sequences.next()
     if (this.#open.size >= RELAY_LIMIT) return
     this.#open.set(sequence, { replyTo: from, replySequence: request.sequence, target: entry.shown })
@@ -117,8 +110,7 @@ export class Relays implements Task {
   /** Forgets the relays that nobody waits for any more, and sends the nacks that are due. */
   duties(now: Instant): void {
     for (let due = this.#ends.takeDue(now); due !== undefined; due = this.#ends.takeDue(now)) this.#end(due)
-    for (let due = this.#nacks.takeDue(now); due !== undefined; due = this.#nacks.takeDue(now))
-      this.#nack(this.#open.get(due) as Relay)
+    for (let due = this.#nacks.takeDue(now); due !== undefined; due = this.#nacks.takeDue(now)) this.#nack(this.#open.get(due) as Relay)
   }
 
   earliest(): Instant | undefined {
@@ -134,8 +126,7 @@ export class Relays implements Task {
     // The witnesses of a suspect try its port themselves.
     if (entry.verdict === 'suspect' && replyTimes.suspectMayBeBehind) return
     // Over a broken link, a refusal would be the firewall's (P16).
-    if (settings.rules.refusals && !isIndirect(entry) && budget.take('retry', now))
-      writer.sendConnected(address, ping, sequence, accusedOf(entry))
+    if (settings.rules.refusals && !isIndirect(entry) && budget.take('retry', now)) writer.sendConnected(address, ping, sequence, accusedOf(entry))
   }
 
   #ack(sequence: Sequence, relayed: Life | undefined, now: Instant): Message {

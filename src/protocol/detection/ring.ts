@@ -71,9 +71,7 @@ export class Ring {
   /** When the next ping of the member before this one will be late. */
   get missedAt(): Instant {
     const { settings, health } = this.#parts
-    return this.#before === undefined
-      ? (Infinity as Instant)
-      : later(this.#askedAt, (2 * settings.probeIntervalMs + LATE_PING_MS) * health.factor)
+    return this.#before === undefined ? (Infinity as Instant) : later(this.#askedAt, (2 * settings.probeIntervalMs + LATE_PING_MS) * health.factor)
   }
 
   /** The member whose ping is late, if one is: once each time. */

@@ -175,11 +175,7 @@ export function goneToAsk(members: MemberTable, random: Random, now: Instant): E
   const gone = members.failed.size
   if (gone === 0) return undefined
   const entry = [...members.failed.values()][below(random, gone)] as Entry
-  const {
-    silentAt,
-    heldSince,
-    reachability: { retriedAt = heldSince },
-  } = entry
+  const { silentAt, heldSince, reachability: { retriedAt = heldSince } } = entry
   const backoffMs = Math.min(retriedAt - heldSince, saysLiving(entry.claim) ? LIVING_BACKOFF_MS : Infinity)
   if (silentAt !== undefined && now - retriedAt < backoffMs) return undefined
   return drawn * members.size < 1 + gone / GONE_PER_EXTRA_QUESTION || saysLiving(entry.claim) ? entry : undefined
@@ -198,11 +194,7 @@ const TOLD_AGAIN_MS = 10_000
 export function leftToTell(members: MemberTable, random: Random, witnesses: number, now: Instant): Entry | undefined {
   if (members.left.size === 0) return undefined
   const entry = [...members.left.values()][below(random, members.left.size)] as Entry
-  const {
-    shown,
-    heldSince,
-    reachability: { retriedAt = heldSince },
-  } = entry
+  const { shown, heldSince, reachability: { retriedAt = heldSince } } = entry
   if (shown === undefined || now - heldSince < Math.max(TOLD_AGAIN_MS, 2 * (retriedAt - heldSince))) return undefined
   onRetried(entry, now)
   return fraction(random) * members.size < witnesses ? entry : undefined

@@ -134,8 +134,7 @@ export class Gossip {
     const readyAt = Math.max(tokenAt, this.#parts.budget.readyAt('gossip', now))
     for (const answer of this.#answers.values()) if (readyAt === tokenAt || this.#refutes(answer)) return tokenAt
     const roundAt = this.#nextRound === undefined ? Infinity : Math.max(this.#nextRound, this.#roundReadyAt(now))
-    const patientAt =
-      this.#patientAnswers.size === 0 ? Infinity : Math.max(readyAt, this.#isNewsLittle ? now : this.#patientUntil)
+    const patientAt = this.#patientAnswers.size === 0 ? Infinity : Math.max(readyAt, this.#isNewsLittle ? now : this.#patientUntil)
     return Math.min(roundAt, patientAt, this.#answers.size > 0 ? readyAt : Infinity) as Instant
   }
 
@@ -149,10 +148,7 @@ export class Gossip {
   }
 
   #roundReadyAt(now: Instant): Instant {
-    const readyAt = Math.max(
-      this.#tokens.readyAt(now),
-      this.#isRefuting ? now : this.#parts.budget.readyAt('gossip', now),
-    ) as Instant
+    const readyAt = Math.max(this.#tokens.readyAt(now), this.#isRefuting ? now : this.#parts.budget.readyAt('gossip', now)) as Instant
     return this.#isFast ? readyAt : (Math.max(readyAt, this.#unfilled.readyAt(now)) as Instant)
   }
 
@@ -192,9 +188,7 @@ export class Gossip {
   #spacingMs(now: Instant): number {
     const { gossipSpacingMs, gossipFanOut, gossipPerSecond, gossipBurst } = this.#parts.settings
     const isHeldUp = this.#isFilling && this.#answers.size === 0 && this.#tokens.readyAt(now) > now
-    return isHeldUp
-      ? Math.max(gossipSpacingMs, (1000 * Math.min(gossipFanOut, gossipBurst - 1)) / gossipPerSecond)
-      : gossipSpacingMs
+    return isHeldUp ? Math.max(gossipSpacingMs, 1000 * Math.min(gossipFanOut, gossipBurst - 1) / gossipPerSecond) : gossipSpacingMs
   }
 
   /** Returns whether there was one to send, and a token for it. */
@@ -222,21 +216,11 @@ export class Gossip {
     const told = this.#parts.writer.entries(answer.to, { kind: 'gossip', target: answer.target }, entries, 1)
     if (told === 0 || told === entries.length) return
     const rest = entries.slice(told).map((entry) => entry.name)
-    answers.set(key, {
-      ...answer,
-      names: new Set(rest),
-      pushed: new Set(rest.filter((name) => answer.pushed.has(name))),
-    })
+    answers.set(key, { ...answer, names: new Set(rest), pushed: new Set(rest.filter((name) => answer.pushed.has(name))) })
   }
 }
 
-function tell(
-  answers: Map<string, Answer>,
-  to: Address,
-  name: string,
-  target: string | undefined,
-  isPush = false,
-): void {
+function tell(answers: Map<string, Answer>, to: Address, name: string, target: string | undefined, isPush = false): void {
   const key = addressText(to)
   let answer = answers.get(key)
   if (answer === undefined) {

@@ -60,11 +60,7 @@ export class GossipQueue {
   readonly #toldEnough: (update: Update) => void
 
   /** `toldEnough` is called for each update that has had all its sends or outlived its lifetime. A replaced one counts only if it is awaited. */
-  constructor(options: {
-    readonly codec: Codec
-    readonly lifetimeMs: number
-    readonly toldEnough: (update: Update) => void
-  }) {
+  constructor(options: { readonly codec: Codec; readonly lifetimeMs: number; readonly toldEnough: (update: Update) => void }) {
     this.piggyback = new PiggybackQueue(options.codec, options.lifetimeMs)
     this.#codec = options.codec
     this.#lifetimeMs = options.lifetimeMs
@@ -93,18 +89,7 @@ export class GossipQueue {
   add(update: Update, now: Instant, { isPatient = false, skippedSends = 0, isAwaited = false }: Handling = {}): void {
     const { name } = update.claim
     this.piggyback.remove(name)
-    const item: Item = {
-      name,
-      update,
-      bytes: undefined,
-      sends: skippedSends,
-      since: now,
-      isPatient,
-      beside: undefined,
-      replaced: undefined,
-      before: undefined,
-      behind: undefined,
-    }
+    const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, beside: undefined, replaced: undefined, before: undefined, behind: undefined }
     for (const other of this.#allOf(name)) {
       if (standBesides(other.update, update)) {
         other.beside = item.beside
@@ -201,8 +186,7 @@ export class GossipQueue {
   #takeOut(item: Item): void {
     const first = this.#items.get(item.name)
     if (first !== item) {
-      for (let other = first; other !== undefined; other = other.beside)
-        if (other.beside === item) other.beside = item.beside
+      for (let other = first; other !== undefined; other = other.beside) if (other.beside === item) other.beside = item.beside
     } else if (item.beside === undefined) this.#items.delete(item.name)
     else this.#items.set(item.name, item.beside)
   }
@@ -225,9 +209,7 @@ export class GossipQueue {
 
 /** True if both accuse the same life at the same incarnation, by different accusers. */
 function standBesides(held: Update, update: Update): boolean {
-  return (
-    update.accuser !== undefined && held.accuser !== update.accuser && compareClaims(held.claim, update.claim) === 0
-  )
+  return update.accuser !== undefined && held.accuser !== update.accuser && compareClaims(held.claim, update.claim) === 0
 }
 
 /** What every item of a chain carries; only its chain writes it. */

@@ -16,17 +16,7 @@
 import { bucketCount, bucketOf, type Entry, type MemberTable } from '../members/table.ts'
 import { hashText } from '../tools/hash.ts'
 import { type Fingerprint, type Given, type Instant, MOST_BUCKET_BITS, type Update, type Wanted } from '../types.ts'
-import {
-  type Compare,
-  type Compared,
-  type Findings,
-  Pace,
-  type Page,
-  type Partner,
-  RECORD_LIMIT,
-  type Session,
-  type Timeouts,
-} from './session.ts'
+import { type Compare, type Compared, type Findings, Pace, type Page, type Partner, RECORD_LIMIT, type Session, type Timeouts } from './session.ts'
 
 /** A bucket has this many records on average, or up to twice as many: fewer would cost more sums, more would cost more prints. */
 const RECORDS_PER_BUCKET = 8
@@ -92,13 +82,7 @@ export class ComparisonClient implements Session {
   }
 
   take(message: Page | Compared, updates: readonly Update[], now: Instant): boolean {
-    if (
-      message.kind !== 'compared' ||
-      message.nonce !== this.partner.nonce ||
-      this.done ||
-      message.given.what !== this.#stage
-    )
-      return false
+    if (message.kind !== 'compared' || message.nonce !== this.partner.nonce || this.done || message.given.what !== this.#stage) return false
     const pendingBefore = this.#pending.size
     this.#compare(message.given, updates)
     // A page that brings nothing still pending is late or useless: it is no progress.
@@ -116,9 +100,7 @@ export class ComparisonClient implements Session {
       return { what: 'sums', bits, from: this.#asked[0] as number }
     }
     this.#asked = [...this.#pending].slice(0, ASKED_AT_ONCE)
-    return this.#stage === 'prints'
-      ? { what: 'prints', bits, buckets: this.#asked }
-      : { what: 'records', places: this.#asked }
+    return this.#stage === 'prints' ? { what: 'prints', bits, buckets: this.#asked } : { what: 'records', places: this.#asked }
   }
 
   #compare(given: Given, updates: readonly Update[]): void {
@@ -155,8 +137,7 @@ export class ComparisonClient implements Session {
     for (const [place, given] of placesOf(updates.map((update) => ({ update, place: hashText(update.claim.name) })))) {
       if (!this.#pending.delete(place)) continue
       if (this.#updates.length < RECORD_LIMIT) this.#updates.push(...given.map(({ update }) => update))
-      for (const entry of this.#members.list.at(place))
-        if (!given.some(({ update }) => update.claim.name === entry.name)) this.#lacking.add(entry)
+      for (const entry of this.#members.list.at(place)) if (!given.some(({ update }) => update.claim.name === entry.name)) this.#lacking.add(entry)
     }
   }
 
@@ -176,9 +157,7 @@ export function bitsFor(records: number): number {
 }
 
 /** Groups by place: nearly always one each, as only names with equal hashes share a place. */
-function placesOf<Placed extends { readonly place: number }>(
-  placed: readonly Placed[],
-): ReadonlyMap<number, readonly Placed[]> {
+function placesOf<Placed extends { readonly place: number }>(placed: readonly Placed[]): ReadonlyMap<number, readonly Placed[]> {
   const places = new Map<number, Placed[]>()
   for (const each of placed) {
     const same = places.get(each.place)

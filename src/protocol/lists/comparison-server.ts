@@ -47,11 +47,7 @@ export class ComparisonServer {
       const page = pages.next()
       if (page.done === true) return
       const { given, updates = [] } = page.value
-      this.#parts.outbox.send(to, {
-        sender: this.#parts.memberRules.self,
-        message: { kind: 'compared', nonce, given },
-        updates,
-      })
+      this.#parts.outbox.send(to, { sender: this.#parts.memberRules.self, message: { kind: 'compared', nonce, given }, updates })
     }
   }
 
@@ -69,10 +65,7 @@ export class ComparisonServer {
   }
 
   #room(nonce: Nonce, empty: Given): number {
-    return (
-      this.#parts.codec.roomFor(this.#parts.memberRules.self, { kind: 'compared', nonce, given: empty }) -
-      LENGTHS_RESERVE
-    )
+    return this.#parts.codec.roomFor(this.#parts.memberRules.self, { kind: 'compared', nonce, given: empty }) - LENGTHS_RESERVE
   }
 
   *#sums({ bits, from }: Extract<Wanted, { what: 'sums' }>, room: number): Generator<GivenPage> {
@@ -88,10 +81,7 @@ export class ComparisonServer {
     let page: { readonly buckets: number[]; readonly prints: Fingerprint[] } = { buckets: [], prints: [] }
     let left = room
     for (const bucket of buckets) {
-      const prints = firstOf(
-        this.#parts.members.list.inBucket(bits, bucket),
-        Math.floor((room - BUCKET_BYTES) / PRINT_BYTES),
-      ).map(printOf)
+      const prints = firstOf(this.#parts.members.list.inBucket(bits, bucket), Math.floor((room - BUCKET_BYTES) / PRINT_BYTES)).map(printOf)
       const bytes = BUCKET_BYTES + prints.length * PRINT_BYTES
       if (bytes > left) {
         yield { given: { what: 'prints', bits, ...page } }
@@ -122,8 +112,7 @@ export class ComparisonServer {
         left -= length
       }
     }
-    if (page.absent.length > 0 || page.updates.length > 0)
-      yield { given: { what: 'records', absent: page.absent }, updates: page.updates }
+    if (page.absent.length > 0 || page.updates.length > 0) yield { given: { what: 'records', absent: page.absent }, updates: page.updates }
   }
 }
 

@@ -15,19 +15,7 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { hexDigits } from '../tools/random.ts'
 import {
-  type Address,
-  addressText,
-  type Claim,
-  type Digest,
-  type Instance,
-  type Instant,
-  later,
-  type Life,
-  type Message,
-  type Nonce,
-  type Purpose,
-  sameAddress,
-  type Update,
+  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Life, type Message, type Nonce, type Purpose, sameAddress, type Update,
 } from '../types.ts'
 import { ComparisonClient } from './comparison-client.ts'
 import { ListClient } from './list-client.ts'
@@ -175,11 +163,7 @@ export class Greetings {
 
   /** True while this member knows of nobody else and all that its seeds stand for is itself. Asking them anew does not change that. */
   get isAlone(): boolean {
-    return (
-      this.isSettled &&
-      this.#parts.members.peers.length === 0 &&
-      (this.#roundsAlone > 0 || (this.onlySelf && !this.#isOtherSought))
-    )
+    return this.isSettled && this.#parts.members.peers.length === 0 && (this.#roundsAlone > 0 || (this.onlySelf && !this.#isOtherSought))
   }
 
   /**
@@ -189,19 +173,13 @@ export class Greetings {
   comeBack(members: readonly Pick<Claim, 'name' | 'address'>[], now: Instant): void {
     this.#backUntil = later(now, RETURN_MS)
     this.#session = undefined
-    for (const { name, address } of members)
-      this.#begin(address, 'join', now, { wanted: true, ofSeed: false, member: name })
+    for (const { name, address } of members) this.#begin(address, 'join', now, { wanted: true, ofSeed: false, member: name })
     this.seeds.advanceTo(now)
   }
 
   /** Greets whoever is there, once, and at most with so many bytes: each then learns where the other sees it. Returns how many it took. */
   greetOnce(address: Address, mostBytes: number, now: Instant): number {
-    const bytes = this.#parts.writer.weigh({
-      kind: 'hello',
-      nonce: '0'.repeat(16) as Nonce,
-      purpose: 'repair',
-      to: address,
-    })
+    const bytes = this.#parts.writer.weigh({ kind: 'hello', nonce: '0'.repeat(16) as Nonce, purpose: 'repair', to: address })
     if (bytes > mostBytes) return 0
     this.#begin(address, 'repair', now, { wanted: false, ofSeed: false, attempts: ATTEMPTS_ONCE_JOINED - 1 })
     return bytes
@@ -241,26 +219,15 @@ export class Greetings {
     const sender = life.name
     for (const greeting of this.#greetings.values()) {
       // Copies of its own hellos must not keep a newcomer from its seeds: an answer counts for more.
-      if (greeting.nonce !== message.nonce || greeting.state === 'answered' || (greeting.member ?? sender) !== sender)
-        continue
+      if (greeting.nonce !== message.nonce || greeting.state === 'answered' || (greeting.member ?? sender) !== sender) continue
       greeting.state = 'answered'
       if (greeting.ofSeed) this.seeds.onReply(greeting.address, life)
-      greeting.reply = {
-        sender,
-        listed: this.#parts.members.get(sender)?.shown?.instance,
-        cookie: message.cookie,
-        digest: message.digest,
-      }
+      greeting.reply = { sender, listed: this.#parts.members.get(sender)?.shown?.instance, cookie: message.cookie, digest: message.digest }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
-      const isUnlistedSeed =
-        greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
+      const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
       const isDue = !this.#parts.introductions.isActive && this.repairs.isDue(message.digest, now)
-      const wanted =
-        !this.isSettled ||
-        ((greeting.wanted || isUnlistedSeed) && !isMended) ||
-        isDue ||
-        this.#offersLongerList(greeting)
+      const wanted = !this.isSettled || ((greeting.wanted || isUnlistedSeed) && !isMended) || isDue || this.#offersLongerList(greeting)
       const overtakesRepair = !this.isSettled && greeting.purpose === 'join' && this.#session?.purpose === 'repair'
       if (wanted && (this.#session === undefined || overtakesRepair)) this.#converse(greeting, now)
       else if (this.isSettled && !this.isBack(now)) this.#forget(greeting.address)
@@ -278,18 +245,12 @@ export class Greetings {
     this.#session = undefined
     this.#forget(partner.address)
     // Other members that were asked for a list were asked in case this one did not give its own.
-    for (const { ofSeed, state, address } of this.#greetings.values())
-      if (!ofSeed && state === 'answered') this.#forget(address)
+    for (const { ofSeed, state, address } of this.#greetings.values()) if (!ofSeed && state === 'answered') this.#forget(address)
     if (purpose === 'repair') this.#parts.counters.repairs++
     const occasion = purpose === 'join' && this.isBack(now) ? 'return' : purpose
     if (purpose === 'join') this.#backUntil = undefined
     this.repairs.restartGap(now)
-    this.#parts.mergeList(
-      findings,
-      { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 },
-      occasion,
-      now,
-    )
+    this.#parts.mergeList(findings, { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 }, occasion, now)
     if (purpose === 'repair') this.repairs.onRepaired(this.#partner.digest, now)
     const longer = [...this.#greetings.values()].find((greeting) => this.#offersLongerList(greeting))
     if (longer !== undefined) this.#converse(longer, now)
@@ -324,8 +285,7 @@ export class Greetings {
     const session = this.#session
     if (session === undefined) return
     const request = session.next(now)
-    if (request === 'given-up' || this.#isOutpaced(session, now) || this.#isPartnerReplaced(session))
-      this.#giveUp(session, now)
+    if (request === 'given-up' || this.#isOutpaced(session, now) || this.#isPartnerReplaced(session)) this.#giveUp(session, now)
     else if (request !== undefined) {
       this.#parts.budget.charge('handshake', now)
       this.#parts.writer.bare(session.partner.address, request)
@@ -359,20 +319,13 @@ export class Greetings {
 
   #mayRepair(now: Instant): boolean {
     // The lists differ until then, and the introductions make them equal at less cost.
-    return (
-      this.#session === undefined && !this.#parts.introductions.isActive && this.#parts.budget.allows('handshake', now)
-    )
+    return this.#session === undefined && !this.#parts.introductions.isActive && this.#parts.budget.allows('handshake', now)
   }
 
   #repairBacklog(now: Instant): void {
     const partner = this.repairs.choosePartner()?.shown
     if (partner === undefined || this.#greetings.has(addressText(partner.address))) return
-    this.#begin(partner.address, 'repair', now, {
-      wanted: true,
-      ofSeed: false,
-      member: partner.name,
-      attempts: ATTEMPTS_ONCE_JOINED - 1,
-    })
+    this.#begin(partner.address, 'repair', now, { wanted: true, ofSeed: false, member: partner.name, attempts: ATTEMPTS_ONCE_JOINED - 1 })
   }
 
   #countAlone(): void {
@@ -384,39 +337,18 @@ export class Greetings {
 
   earliest(): Instant | undefined {
     let earliest = Math.min(this.#nextRoundAt, this.repairs.nextAt)
-    for (const greeting of this.#greetings.values())
-      if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
-    if (this.#ownAddressAt !== undefined && this.#atOwnAddress !== undefined)
-      earliest = Math.min(earliest, this.#ownAddressAt)
+    for (const greeting of this.#greetings.values()) if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
+    if (this.#ownAddressAt !== undefined && this.#atOwnAddress !== undefined) earliest = Math.min(earliest, this.#ownAddressAt)
     if (this.#session !== undefined) earliest = Math.min(earliest, this.#session.wakesAt)
     return earliest === Infinity ? undefined : (earliest as Instant)
   }
 
-  #begin(
-    address: Address,
-    purpose: Purpose,
-    now: Instant,
-    {
-      wanted,
-      ofSeed,
-      member,
-      attempts = 0,
-    }: Pick<Greeting, 'wanted' | 'ofSeed'> & Partial<Pick<Greeting, 'member' | 'attempts'>>,
-  ): void {
+  #begin(address: Address, purpose: Purpose, now: Instant, { wanted, ofSeed, member, attempts = 0 }: Pick<Greeting, 'wanted' | 'ofSeed'> & Partial<Pick<Greeting, 'member' | 'attempts'>>): void {
     const [key, nonce] = [addressText(address), hexDigits(this.#parts.nonces) as Nonce]
     // This replaces any handshake with that address, and a repair would not end the join (R1).
     const isJoin = !this.isSettled && (this.seeds.has(address) || this.#greetings.get(key)?.purpose === 'join')
     const greeting: Greeting = {
-      address,
-      purpose: isJoin ? 'join' : purpose,
-      nonce,
-      begunAt: now,
-      state: 'asked',
-      attempts,
-      askAgainAt: now,
-      reply: undefined,
-      member,
-      wanted,
+      address, purpose: isJoin ? 'join' : purpose, nonce, begunAt: now, state: 'asked', attempts, askAgainAt: now, reply: undefined, member, wanted,
       ofSeed: ofSeed || this.seeds.has(address),
     }
     this.#greetings.set(key, greeting)
@@ -433,10 +365,7 @@ export class Greetings {
       greeting.askAgainAt = budget.readyAt('handshake', now)
       return
     }
-    const waitMs = Math.max(
-      replyTimes.requestTimeoutMs,
-      this.#parts.settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8)),
-    )
+    const waitMs = Math.max(replyTimes.requestTimeoutMs, this.#parts.settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8)))
     greeting.attempts++
     greeting.askAgainAt = later(now, waitMs)
     const { address, nonce, purpose } = greeting
@@ -448,9 +377,7 @@ export class Greetings {
   /** Its source gives the list too slowly, and another is ready to give it. */
   #isOutpaced({ startedAt, partner }: Session, now: Instant): boolean {
     if (now - startedAt < LIST_PATIENCE * this.#parts.settings.requestTimeoutMs) return false
-    return [...this.#greetings.values()].some(
-      ({ state, address }) => state === 'answered' && !sameAddress(address, partner.address),
-    )
+    return [...this.#greetings.values()].some(({ state, address }) => state === 'answered' && !sameAddress(address, partner.address))
   }
 
   /** Its successor does not accept the cookie, and the retries would hold up other repairs. */
@@ -472,14 +399,7 @@ export class Greetings {
     const { members, replyTimes: settings } = this.#parts
     const partner = { address, nonce, cookie: reply.cookie, answeredWithinMs: now - begunAt }
     if (purpose === 'join') this.#session = new ListClient({ partner, settings, now })
-    else
-      this.#session = new ComparisonClient({
-        partner,
-        settings,
-        members,
-        records: Math.max(reply.digest.count, members.digest(now).count),
-        now,
-      })
+    else this.#session = new ComparisonClient({ partner, settings, members, records: Math.max(reply.digest.count, members.digest(now).count), now })
   }
 
   /** The source fell silent or is too slow: it is greeted anew, and another that has answered gives the list. */

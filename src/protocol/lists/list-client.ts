@@ -9,17 +9,7 @@
  */
 import { compareNames } from '../members/table.ts'
 import { CREDIT_LIMIT, type Instant, type Update } from '../types.ts'
-import {
-  type Compared,
-  type Findings,
-  Pace,
-  type Page,
-  type Partner,
-  RECORD_LIMIT,
-  type Session,
-  type Timeouts,
-  type Want,
-} from './session.ts'
+import { type Compared, type Findings, Pace, type Page, type Partner, RECORD_LIMIT, type Session, type Timeouts, type Want } from './session.ts'
 
 interface HeldPage {
   readonly page: Page
@@ -58,17 +48,12 @@ export class ListClient implements Session {
 
   /** True for a page that this session waits for. Its nonce tells: a source may answer from another of its addresses. */
   take(page: Page | Compared, updates: readonly Update[], now: Instant): boolean {
-    if (page.kind !== 'page' || page.nonce !== this.partner.nonce || this.#done || this.#updates.length > RECORD_LIMIT)
-      return false
+    if (page.kind !== 'page' || page.nonce !== this.partner.nonce || this.#done || this.#updates.length > RECORD_LIMIT) return false
     if (this.#early.size >= CREDIT_LIMIT && page.after !== this.#after) return false
     // A page that does not advance in the order of the list would be asked for again for ever.
     if (!page.last && (updates.length === 0 || page.through === '' || !isBehind(page.through, page.after))) return false
     this.#early.set(page.after, { page, updates })
-    for (
-      let held = this.#early.get(this.#after);
-      held !== undefined && !this.#done;
-      held = this.#early.get(this.#after)
-    ) {
+    for (let held = this.#early.get(this.#after); held !== undefined && !this.#done; held = this.#early.get(this.#after)) {
       this.#early.delete(this.#after)
       this.#updates.push(...held.updates)
       this.#after = held.page.through

@@ -127,8 +127,7 @@ export class ListServer {
   #encoder(now: Instant): EncodeEntry {
     const { codec, detector } = this.#parts
     const claim = detector.conflict.runningPredecessor(now)
-    return (entry) =>
-      codec.encodeUpdate(entry.name === claim?.name ? { claim, accuser: undefined, refused: false } : entry)
+    return (entry) => codec.encodeUpdate(entry.name === claim?.name ? { claim, accuser: undefined, refused: false } : entry)
   }
 
   /** An asker whose name is held as gone must hear of it, or it would speak below its own tombstone for ever. */
@@ -141,8 +140,7 @@ export class ListServer {
   *#records({ nonce, after }: Want, asker: Life, now: Instant): Generator<Entry> {
     const { codec, members, memberRules } = this.#parts
     yield* members.list.after(after)
-    let room =
-      codec.roomFor(memberRules.self, { kind: 'page', nonce, after: '', through: '', last: true }) - 2 * THROUGH_RESERVE
+    let room = codec.roomFor(memberRules.self, { kind: 'page', nonce, after: '', through: '', last: true }) - 2 * THROUGH_RESERVE
     for (const entry of members.failedWithin(LATELY_FAILED_MS, now)) {
       // Where this member alone found out, the claim still says that it lives.
       if (saysLiving(entry.claim) || entry.name === asker.name) continue

@@ -5,17 +5,7 @@
 import { MOST_MEMBERS } from '../members/rules.ts'
 import type { Entry } from '../members/table.ts'
 import type { Settings } from '../settings/settings.ts'
-import {
-  type Address,
-  type Codec,
-  CREDIT_LIMIT,
-  type Instant,
-  later,
-  type Message,
-  type Nonce,
-  type Purpose,
-  type Update,
-} from '../types.ts'
+import { type Address, type Codec, CREDIT_LIMIT, type Instant, later, type Message, type Nonce, type Purpose, type Update } from '../types.ts'
 
 export type Want = Extract<Message, { kind: 'want' }>
 export type Page = Extract<Message, { kind: 'page' }>
@@ -104,10 +94,7 @@ export class Pace {
   constructor(timeouts: Timeouts, { answeredWithinMs = Infinity }: Partner, now: Instant) {
     const { requestTimeoutMs } = timeouts
     this.#timeouts = timeouts
-    this.#firstWaitMs = Math.min(
-      requestTimeoutMs,
-      Math.max(SOONEST_MISSED * requestTimeoutMs, MISSED_AFTER_GREETINGS * answeredWithinMs),
-    )
+    this.#firstWaitMs = Math.min(requestTimeoutMs, Math.max(SOONEST_MISSED * requestTimeoutMs, MISSED_AFTER_GREETINGS * answeredWithinMs))
     this.#asksAt = now
   }
 

@@ -30,20 +30,7 @@ import { updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import {
-  type Address,
-  type Claim,
-  type ClaimState,
-  type Incarnation,
-  INCARNATION_LIMIT,
-  type Instance,
-  type Instant,
-  later,
-  type Life,
-  sameAddress,
-  saysBusy,
-  saysEnded,
-  startOf,
-  type Update,
+  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, type Life, sameAddress, saysBusy, saysEnded, startOf, type Update,
 } from '../types.ts'
 import { compareClaims, namesakeRule, sameContents, saysLiving } from './precedence.ts'
 import { onAck, onLivingClaim, onProbeFailed, onRemoved, resetBackoff } from './reachability.ts'
@@ -159,11 +146,7 @@ export class MemberRules {
 
   constructor(parts: MemberRulesParts, self: Claim, now: Instant) {
     this.#parts = parts
-    this.#renewals = new TokenBucket(
-      1000 / (RENEWED_AGAIN_AFTER * parts.settings.probeIntervalMs),
-      RENEWALS_AT_ONCE,
-      now,
-    )
+    this.#renewals = new TokenBucket(1000 / (RENEWED_AGAIN_AFTER * parts.settings.probeIntervalMs), RENEWALS_AT_ONCE, now)
     this.#self = self
     if (!parts.observes) parts.members.setVerdict(parts.members.hold(firstHand(self), now), 'alive')
   }
@@ -202,9 +185,7 @@ export class MemberRules {
 
   /** Whether others have known it for {@link KNOWN_AFTER}. */
   isKnown(now: Instant): boolean {
-    return (
-      this.#announcedAt !== undefined && now - this.#announcedAt >= KNOWN_AFTER * this.#parts.settings.probeIntervalMs
-    )
+    return this.#announcedAt !== undefined && now - this.#announcedAt >= KNOWN_AFTER * this.#parts.settings.probeIntervalMs
   }
 
   get #isFull(): boolean {
@@ -215,8 +196,7 @@ export class MemberRules {
   isRepeated({ claim, accuser, refused }: Update): boolean {
     const { members } = this.#parts
     const held = members.get(claim.name)
-    if (held === undefined || refused || claim.name === members.self || compareClaims(claim, held.claim) !== 0)
-      return false
+    if (held === undefined || refused || claim.name === members.self || compareClaims(claim, held.claim) !== 0) return false
     return accuser === held.accuser || accuser === undefined || held.suspicion?.accusers.includes(accuser) === true
   }
 
@@ -225,8 +205,7 @@ export class MemberRules {
     const { claim } = update
     if (claim.name === this.#parts.members.self) return this.#takeAboutSelf(claim, now, passOn === 'piggyback')
     const held = this.#parts.members.get(claim.name)
-    if (update.refused && held?.suspicion !== undefined && isSameIncarnation(claim, held.claim))
-      held.suspicion.wasRefused = true
+    if (update.refused && held?.suspicion !== undefined && isSameIncarnation(claim, held.claim)) held.suspicion.wasRefused = true
     const order = held === undefined ? 1 : compareClaims(claim, held.claim)
     if (held !== undefined && order === 0) return this.#confirm(held, update, now)
     if (order < 0) return 'stale'
@@ -249,11 +228,7 @@ export class MemberRules {
         return this.#takeFailed(entry, now)
       case 'left': {
         const wasMember = entry.verdict !== 'gone'
-        this.#remove(
-          entry,
-          entry.shown?.instance !== claim.instance ? 'replaced' : saysEnded(claim) ? 'failed' : 'left',
-          now,
-        )
+        this.#remove(entry, entry.shown?.instance !== claim.instance ? 'replaced' : saysEnded(claim) ? 'failed' : 'left', now)
         return wasMember ? 'ended' : 'news'
       }
       default:
@@ -274,19 +249,13 @@ export class MemberRules {
    * This member's own probe failed, helpers included, or the address refused. Others are told, unless this member may be cut off. Returns
    * whether that began a suspicion or confirmed it; `confirmed` is left to the caller to tell those who may declare it.
    */
-  suspect(
-    entry: Entry,
-    refused: boolean,
-    now: Instant,
-    { isTold = true }: { readonly isTold?: boolean } = {},
-  ): 'began' | 'confirmed' | 'known' {
+  suspect(entry: Entry, refused: boolean, now: Instant, { isTold = true }: { readonly isTold?: boolean } = {}): 'began' | 'confirmed' | 'known' {
     if (entry.verdict === 'gone') return 'known'
     const begins = entry.verdict === 'alive'
     const own: Accusation = { accuser: this.#self.name, refused }
     let confirms = false
     if (begins) {
-      if (entry.claim.state === 'alive' && isTold)
-        this.#announce({ claim: inState(entry.claim, 'suspect'), accuser: own.accuser, refused }, now)
+      if (entry.claim.state === 'alive' && isTold) this.#announce({ claim: inState(entry.claim, 'suspect'), accuser: own.accuser, refused }, now)
       this.#beginSuspicion(entry, own, now)
       // Others have declared it failed already: nobody is left to confirm the suspicion.
       if (!saysLiving(entry.claim) || this.#unknownToPeers.has(entry)) this.#parts.suspicions.hurry(entry)
@@ -394,29 +363,11 @@ export class MemberRules {
    * Claims this member anew, with an incarnation above its own and above `overruled`. False if there is no higher incarnation,
    * which only a forged claim can cause: repeating the same one would convince nobody, and give it two contents.
    */
-  raise(
-    change: Partial<Pick<Claim, 'address' | 'metadata' | 'instance' | 'features' | 'keyReport'>>,
-    overruled: Incarnation,
-    now: Instant,
-  ): boolean {
+  raise(change: Partial<Pick<Claim, 'address' | 'metadata' | 'instance' | 'features' | 'keyReport'>>, overruled: Incarnation, now: Instant): boolean {
     const incarnation = (Math.max(this.#self.incarnation, overruled) + 1) as Incarnation
     if (incarnation > INCARNATION_LIMIT) return false
     const { name, instance, state, address, metadata, tail, features, keyReport } = { ...this.#self, ...change }
-    this.#speak(
-      {
-        name,
-        instance,
-        incarnation,
-        first: startOf(this.#self) as Incarnation,
-        state,
-        address,
-        metadata,
-        tail,
-        features,
-        keyReport,
-      },
-      now,
-    )
+    this.#speak({ name, instance, incarnation, first: startOf(this.#self) as Incarnation, state, address, metadata, tail, features, keyReport }, now)
     return true
   }
 
@@ -495,9 +446,7 @@ export class MemberRules {
     const { members, reach } = this.#parts
     const [longestGone]: Iterable<Entry> = members.failed.values()
     const isApartForLong = longestGone !== undefined && now - longestGone.heldSince >= LONG_PARTITION_MS
-    return (
-      reach.silentMs(now) > 0 || isApartForLong || members.failed.size >= members.size || !reach.wasAskedLately(now)
-    )
+    return reach.silentMs(now) > 0 || isApartForLong || members.failed.size >= members.size || !reach.wasAskedLately(now)
   }
 
   /** Two processes speak as one life: from now on a question reaches only the one it is for. */
@@ -513,11 +462,7 @@ export class MemberRules {
   renew(overruled: Incarnation, now: Instant): void {
     const { instance } = this.#self
     this.#former = [instance, ...this.#former].slice(0, RENEWALS_AT_ONCE)
-    this.raise(
-      { instance: `${processOf(instance)}${this.#parts.newInstance().slice(PROCESS_DIGITS)}` as Instance },
-      overruled,
-      now,
-    )
+    this.raise({ instance: `${processOf(instance)}${this.#parts.newInstance().slice(PROCESS_DIGITS)}` as Instance }, overruled, now)
   }
 
   /** The same accusation by another accuser: if it counts, it is passed on as well. */
@@ -545,8 +490,7 @@ export class MemberRules {
     onLivingClaim(entry, claim, isElsewhere || replaces)
     if (isElsewhere && previous !== undefined) entry.wasAt = previous.address
     entry.shown = claim
-    if (wasSuspect && entry.reachability.missedProbes >= BELIEVED_UNHEARD)
-      return this.#goOnSuspecting(entry, update, previous as Claim, now)
+    if (wasSuspect && entry.reachability.missedProbes >= BELIEVED_UNHEARD) return this.#goOnSuspecting(entry, update, previous as Claim, now)
     if (returns) entry.returns++
     const { suspicion } = entry
     suspicions.end(entry)
@@ -591,11 +535,7 @@ export class MemberRules {
     this.#parts.counters.suspicions++
     this.#suspectedAt = now
     this.#parts.suspicions.begin(entry, accusation, now)
-    if (!toldAlready)
-      this.#parts.roster.tell(
-        { type: 'suspect', claim: entry.shown as Claim, accuser: accusation.accuser ?? this.#self.name },
-        now,
-      )
+    if (!toldAlready) this.#parts.roster.tell({ type: 'suspect', claim: entry.shown as Claim, accuser: accusation.accuser ?? this.#self.name }, now)
   }
 
   /** Tells others what this member found out. An observer keeps it to itself: the claims it holds are only what members say. */
@@ -660,12 +600,7 @@ function processOf(instance: Instance): string {
 export function isSameProcess(previous: Claim, claim: Claim): boolean {
   const start = startOf(claim)
   const isRenewed = previous.instance !== claim.instance && processOf(previous.instance) === processOf(claim.instance)
-  return (
-    isRenewed &&
-    startOf(previous) === start &&
-    claim.incarnation > start &&
-    sameAddress(previous.address, claim.address)
-  )
+  return isRenewed && startOf(previous) === start && claim.incarnation > start && sameAddress(previous.address, claim.address)
 }
 
 /** Whether a packet's sender is the process of that claim, before it renewed its instance. */
@@ -685,12 +620,7 @@ function showsChange(previous: Claim, claim: Claim): boolean {
 
 /** Whether the claim only raises the incarnation of a peer that nobody here suspects. */
 export function isRoutine(claim: Claim, held: Entry | undefined): boolean {
-  return (
-    claim.state === 'alive' &&
-    held?.shown?.instance === claim.instance &&
-    held.verdict !== 'suspect' &&
-    !showsChange(held.shown, claim)
-  )
+  return claim.state === 'alive' && held?.shown?.instance === claim.instance && held.verdict !== 'suspect' && !showsChange(held.shown, claim)
 }
 
 /** Whether a life that is gone has left so many questions there unanswered that only an answer counts. */
@@ -710,22 +640,7 @@ function firstHand(claim: Claim): Update {
 }
 
 /** The same life in another state, without metadata if it has ended. */
-function inState(
-  { name, instance, incarnation, first, address, metadata, tail, features, keyReport }: Claim,
-  state: ClaimState,
-): Claim {
-  if (state === 'suspect')
-    return { name, instance, incarnation, first, state, address, metadata, tail, features, keyReport }
-  return {
-    name,
-    instance,
-    incarnation,
-    first: undefined,
-    state,
-    address,
-    metadata: undefined,
-    tail: undefined,
-    features: undefined,
-    keyReport: undefined,
-  }
+function inState({ name, instance, incarnation, first, address, metadata, tail, features, keyReport }: Claim, state: ClaimState): Claim {
+  if (state === 'suspect') return { name, instance, incarnation, first, state, address, metadata, tail, features, keyReport }
+  return { name, instance, incarnation, first: undefined, state, address, metadata: undefined, tail: undefined, features: undefined, keyReport: undefined }
 }

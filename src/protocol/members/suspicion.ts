@@ -68,18 +68,7 @@ export class Suspicions {
     const span = this.#span()
     const accusers = accuser === undefined ? [] : [accuser]
     const refusedBy = refused ? new Set(accusers) : NOBODY
-    entry.suspicion = {
-      since: now,
-      span,
-      accusers,
-      refusedBy,
-      wasRefused: refused,
-      ownProbeFailed: false,
-      asked: false,
-      askedAnew: false,
-      deadline: now,
-      overdue: false,
-    }
+    entry.suspicion = { since: now, span, accusers, refusedBy, wasRefused: refused, ownProbeFailed: false, asked: false, askedAnew: false, deadline: now, overdue: false }
     this.#members.setVerdict(entry, 'suspect')
     this.#setDeadline(entry, entry.suspicion, later(now, span.mostMs))
     this.recount()
@@ -104,11 +93,7 @@ export class Suspicions {
 
   #confirmed(entry: Entry, suspicion: Suspicion): void {
     const { span, accusers } = suspicion
-    this.#bringForward(
-      entry,
-      suspicion,
-      suspicionMs(span, Math.min(span.confirmations, accusers.length - 1 + this.#missing(span))),
-    )
+    this.#bringForward(entry, suspicion, suspicionMs(span, Math.min(span.confirmations, accusers.length - 1 + this.#missing(span))))
   }
 
   /**
@@ -120,17 +105,12 @@ export class Suspicions {
     const { suspicion } = entry
     if (suspicion === undefined || accuser === undefined) return undefined
     const confirms = !suspicion.accusers.includes(accuser) && suspicion.accusers.length <= suspicion.span.confirmations
-    const testifies =
-      this.#settings.rules.refusals &&
-      refused &&
-      !suspicion.refusedBy.has(accuser) &&
-      suspicion.refusedBy.size < REFUSALS_WANTED
+    const testifies = this.#settings.rules.refusals && refused && !suspicion.refusedBy.has(accuser) && suspicion.refusedBy.size < REFUSALS_WANTED
     if (confirms) suspicion.accusers.push(accuser)
     if (testifies) suspicion.refusedBy = new Set([...suspicion.refusedBy, accuser])
     // Not during the last question: no verdict before it is over.
     if (confirms && !suspicion.asked) this.#confirmed(entry, suspicion)
-    if (testifies && !suspicion.asked && suspicion.refusedBy.size === REFUSALS_WANTED)
-      this.#bringForward(entry, suspicion, this.#leastMs(suspicion))
+    if (testifies && !suspicion.asked && suspicion.refusedBy.size === REFUSALS_WANTED) this.#bringForward(entry, suspicion, this.#leastMs(suspicion))
     if (testifies || (confirms && suspicion.accusers.length === 2)) return 'to all'
     return confirms ? 'to declarers' : undefined
   }
@@ -142,8 +122,7 @@ export class Suspicions {
 
   /** This member's own probe has failed. If the suspicion was overdue already, there is nothing more to wait for. */
   settle(entry: Entry, now: Instant): void {
-    if (entry.suspicion?.overdue === true && now < entry.suspicion.deadline)
-      this.#setDeadline(entry, entry.suspicion, now)
+    if (entry.suspicion?.overdue === true && now < entry.suspicion.deadline) this.#setDeadline(entry, entry.suspicion, now)
   }
 
   /** Nobody has declared it in time: the suspicion lasts as long again, at least a probe interval, and then this member asks. */
@@ -151,11 +130,7 @@ export class Suspicions {
     const { suspicion } = entry
     if (suspicion === undefined) return
     suspicion.overdue = true
-    this.#setDeadline(
-      entry,
-      suspicion,
-      later(suspicion.deadline, Math.max(this.#settings.probeIntervalMs, suspicion.deadline - suspicion.since)),
-    )
+    this.#setDeadline(entry, suspicion, later(suspicion.deadline, Math.max(this.#settings.probeIntervalMs, suspicion.deadline - suspicion.since)))
   }
 
   /** Puts all suspicions off by `moveMs`, the length of a stall; none ends before `soonest`. */
@@ -225,10 +200,7 @@ export class Suspicions {
 
   #setDeadline(entry: Entry, suspicion: Suspicion, deadline: Instant): void {
     suspicion.deadline = deadline
-    const early =
-      this.#settings.rules.lastQuestion && !suspicion.asked && saysLiving(entry.claim)
-        ? this.#settings.probeTimeoutMs
-        : 0
+    const early = this.#settings.rules.lastQuestion && !suspicion.asked && saysLiving(entry.claim) ? this.#settings.probeTimeoutMs : 0
     this.#deadlines.set(entry.name, later(deadline, -early))
   }
 }

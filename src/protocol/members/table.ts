@@ -12,16 +12,7 @@ import type { RoundTrip } from '../detection/round-trip.ts'
 import type { SuspicionSpan } from '../settings/formulas.ts'
 import { hashText } from '../tools/hash.ts'
 import { firstWhere } from '../tools/lists.ts'
-import {
-  type Address,
-  type Claim,
-  type Digest,
-  type Instant,
-  type Life,
-  QUIET_LIMIT_MS,
-  saysEnded,
-  type Update,
-} from '../types.ts'
+import { type Address, type Claim, type Digest, type Instant, type Life, QUIET_LIMIT_MS, saysEnded, type Update } from '../types.ts'
 import { saysLiving } from './precedence.ts'
 import { type Reachability, REACHABLE } from './reachability.ts'
 
@@ -430,8 +421,7 @@ export class OrderedList {
   /** Whether an entry that is back on the list was not taken out yet. There may be an older one of its name before it. */
   #hasKept(sorted: readonly Entry[], entry: Entry): boolean {
     let index = firstWhere(sorted, (other) => compareEntries(other, entry) >= 0)
-    for (let other = sorted[index]; other !== undefined && compareEntries(other, entry) === 0; other = sorted[++index])
-      if (other === entry) return true
+    for (let other = sorted[index]; other !== undefined && compareEntries(other, entry) === 0; other = sorted[++index]) if (other === entry) return true
     return false
   }
 
@@ -468,11 +458,7 @@ export class OrderedList {
   /** The entries whose places begin with the `bits` bits of `bucket`. */
   *inBucket(bits: number, bucket: number): Generator<Entry> {
     const sorted = this.#inOrder()
-    for (
-      let index = firstWhere(sorted, ({ place }) => bucketOf(place, bits) >= bucket);
-      index < sorted.length;
-      index++
-    ) {
+    for (let index = firstWhere(sorted, ({ place }) => bucketOf(place, bits) >= bucket); index < sorted.length; index++) {
       const entry = sorted[index] as Entry
       if (bucketOf(entry.place, bits) !== bucket) return
       if (isListed(entry)) yield entry
@@ -649,9 +635,7 @@ export class Gone {
     const left: Entry | undefined = this.#left.values().next().value
     const failed: Entry | undefined = this.#failed.values().next().value
     if (left !== undefined && now - left.heldSince >= LEFT_REMEMBERED_MS) return this.#takeFirst(this.#left)
-    return failed !== undefined && now - failed.heldSince >= FAILED_REMEMBERED_MS
-      ? this.#takeFirst(this.#failed)
-      : undefined
+    return failed !== undefined && now - failed.heldSince >= FAILED_REMEMBERED_MS ? this.#takeFirst(this.#failed) : undefined
   }
 
   #takeFirst(gone: Map<string, Entry>): Entry | undefined {

@@ -52,10 +52,7 @@ const SUSPECTED_AFTER_INTERVALS = 3
  * Milliseconds of silence after which a leaving member gives up on a peer, and the peer no longer accepts its messages. The failure
  * detector no longer runs between them. By then it would have decided, with so many `witnesses` in reach to confirm its suspicion.
  */
-export function lingerMs(
-  { settings, members }: { readonly settings: Settings; readonly members: { readonly size: number } },
-  witnesses: number = 0,
-): number {
+export function lingerMs({ settings, members }: { readonly settings: Settings; readonly members: { readonly size: number } }, witnesses: number = 0): number {
   const suspectedMs = SUSPECTED_AFTER_INTERVALS * settings.probeIntervalMs
   return Math.max(drainMs(settings), suspectedMs + suspicionMs(suspicionSpan(settings, members.size), witnesses))
 }
@@ -90,10 +87,7 @@ export function suspicionSpan({ suspicionFactor, probeIntervalMs, rules }: Setti
  */
 export function suspicionMs({ leastMs, mostMs, confirmations }: SuspicionSpan, confirmed: number): number {
   if (confirmations === 0) return leastMs
-  return Math.max(
-    leastMs,
-    mostMs - ((mostMs - leastMs) * naturalLogarithm(confirmed + 1)) / naturalLogarithm(confirmations + 1),
-  )
+  return Math.max(leastMs, mostMs - ((mostMs - leastMs) * naturalLogarithm(confirmed + 1)) / naturalLogarithm(confirmations + 1))
 }
 
 /**

@@ -103,146 +103,28 @@ export interface SettingRule extends NumberRange {
   readonly reason: string
 }
 
-function milliseconds(
-  atLeast: number,
-  atMost: number,
-  lan: number,
-  wan: number,
-  local: number,
-  fast: number,
-  reason: string,
-): SettingRule {
+function milliseconds(atLeast: number, atMost: number, lan: number, wan: number, local: number, fast: number, reason: string): SettingRule {
   return { unit: 'ms', whole: false, atLeast, atMost, profiles: { lan, wan, local, fast }, reason }
 }
 
-function count(
-  unit: SettingRule['unit'],
-  atLeast: number,
-  atMost: number,
-  lan: number,
-  wan: number,
-  local: number,
-  fast: number,
-  reason: string,
-): SettingRule {
+function count(unit: SettingRule['unit'], atLeast: number, atMost: number, lan: number, wan: number, local: number, fast: number, reason: string): SettingRule {
   return { unit, whole: unit !== 'factor', atLeast, atMost, profiles: { lan, wan, local, fast }, reason }
 }
 
 /** Key: setting. The table in src/docs/tuning.md repeats this one. */
 export const SETTING_RULES: Readonly<Record<keyof ProfileSettings, SettingRule>> = {
-  probeIntervalMs: milliseconds(
-    10,
-    600_000,
-    1000,
-    5000,
-    500,
-    150,
-    'one ping per member and interval is the steady load; detection time is proportional to it',
-  ),
-  probeTimeoutMs: milliseconds(
-    5,
-    300_000,
-    500,
-    3000,
-    200,
-    60,
-    'above the round-trip times to be expected, below the probe interval',
-  ),
-  indirectProbes: count(
-    'members',
-    0,
-    16,
-    3,
-    3,
-    3,
-    3,
-    'with three helpers and 5 % loss, one probe in 1,600 fails by chance (SWIM 3.1)',
-  ),
-  suspicionFactor: count(
-    'factor',
-    0.1,
-    100,
-    2,
-    4,
-    2,
-    2,
-    'gives a healthy member time to learn of its suspicion and refute it, despite some lost packets',
-  ),
-  gossipPerSecond: count(
-    'packets/s',
-    1,
-    100_000,
-    60,
-    30,
-    120,
-    240,
-    'bounds the gossip about failures and metadata, however much there is',
-  ),
-  gossipBurst: count(
-    'packets',
-    1,
-    10_000,
-    18,
-    18,
-    36,
-    36,
-    'one update can have all its sends at once in any cluster of up to some thousand members',
-  ),
-  gossipFanOut: count(
-    'members',
-    1,
-    16,
-    3,
-    3,
-    3,
-    3,
-    'each round multiplies the members that know by about four, and three packets fit the burst six times',
-  ),
-  gossipSpacingMs: milliseconds(
-    1,
-    60_000,
-    20,
-    200,
-    5,
-    5,
-    'a little above the round-trip time: updates that arrive meanwhile are piggybacked',
-  ),
-  updateLifetimeMs: milliseconds(
-    100,
-    600_000,
-    60_000,
-    60_000,
-    60_000,
-    60_000,
-    'older updates are known everywhere, or are found by comparing digests',
-  ),
-  seedIntervalMs: milliseconds(
-    100,
-    3_600_000,
-    30_000,
-    60_000,
-    10_000,
-    10_000,
-    'finds the other side after a partition in which each side forgot the other',
-  ),
-  requestTimeoutMs: milliseconds(
-    5,
-    60_000,
-    250,
-    1000,
-    100,
-    100,
-    'a few round-trip times, so that a lost packet costs little',
-  ),
-  repairIntervalMs: milliseconds(
-    100,
-    3_600_000,
-    30_000,
-    60_000,
-    10_000,
-    10_000,
-    'a cluster that is never idle must repair its differences too',
-  ),
+  probeIntervalMs: milliseconds(10, 600_000, 1000, 5000, 500, 150, 'one ping per member and interval is the steady load; detection time is proportional to it'),
+  probeTimeoutMs: milliseconds(5, 300_000, 500, 3000, 200, 60, 'above the round-trip times to be expected, below the probe interval'),
+  indirectProbes: count('members', 0, 16, 3, 3, 3, 3, 'with three helpers and 5 % loss, one probe in 1,600 fails by chance (SWIM 3.1)'),
+  suspicionFactor: count('factor', 0.1, 100, 2, 4, 2, 2, 'gives a healthy member time to learn of its suspicion and refute it, despite some lost packets'),
+  gossipPerSecond: count('packets/s', 1, 100_000, 60, 30, 120, 240, 'bounds the gossip about failures and metadata, however much there is'),
+  gossipBurst: count('packets', 1, 10_000, 18, 18, 36, 36, 'one update can have all its sends at once in any cluster of up to some thousand members'),
+  gossipFanOut: count('members', 1, 16, 3, 3, 3, 3, 'each round multiplies the members that know by about four, and three packets fit the burst six times'),
+  gossipSpacingMs: milliseconds(1, 60_000, 20, 200, 5, 5, 'a little above the round-trip time: updates that arrive meanwhile are piggybacked'),
+  updateLifetimeMs: milliseconds(100, 600_000, 60_000, 60_000, 60_000, 60_000, 'older updates are known everywhere, or are found by comparing digests'),
+  seedIntervalMs: milliseconds(100, 3_600_000, 30_000, 60_000, 10_000, 10_000, 'finds the other side after a partition in which each side forgot the other'),
+  requestTimeoutMs: milliseconds(5, 60_000, 250, 1000, 100, 100, 'a few round-trip times, so that a lost packet costs little'),
+  repairIntervalMs: milliseconds(100, 3_600_000, 30_000, 60_000, 10_000, 10_000, 'a cluster that is never idle must repair its differences too'),
 }
 
 export const SETTING_NAMES: readonly (keyof ProfileSettings)[] = Object.keys(SETTING_RULES) as (keyof ProfileSettings)[]
@@ -257,7 +139,5 @@ export function profileSettings(profile: Profile): Settings {
 /** Conflicts between settings that are each valid alone. */
 export function settingConflicts(settings: Settings): readonly string[] {
   if (settings.probeTimeoutMs < settings.probeIntervalMs) return []
-  return [
-    `probeTimeoutMs (${settings.probeTimeoutMs}) must be below probeIntervalMs (${settings.probeIntervalMs}): indirect probes need the rest of the interval`,
-  ]
+  return [`probeTimeoutMs (${settings.probeTimeoutMs}) must be below probeIntervalMs (${settings.probeIntervalMs}): indirect probes need the rest of the interval`]
 }

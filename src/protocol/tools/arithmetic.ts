@@ -5,7 +5,7 @@
  * polynomials are those of fdlibm (Sun Microsystems, 1993), whose error is below one unit in the last place.
  */
 
-const LN2_HIGH = 6.9314718036912381649e-1
+const LN2_HIGH = 6.93147180369123816490e-1
 const LN2_LOW = 1.90821492927058770002e-10
 const SQUARE_ROOT_OF_TWO = 1.4142135623730951
 /** The smallest number that has all 53 bits of precision. */
@@ -33,12 +33,9 @@ export function naturalLogarithm(value: number): number {
   const z = s * s
   const w = z * z
   const even = w * (3.999999999940941908e-1 + w * (2.222219843214978396e-1 + w * 1.531383769920937332e-1))
-  const odd =
-    z *
-    (6.66666666666673513e-1 +
-      w * (2.857142874366239149e-1 + w * (1.818357216161805012e-1 + w * 1.479819860511658591e-1)))
+  const odd = z * (6.666666666666735130e-1 + w * (2.857142874366239149e-1 + w * (1.818357216161805012e-1 + w * 1.479819860511658591e-1)))
   const half = 0.5 * above * above
-  return exponent * LN2_HIGH - (half - (s * (half + (even + odd)) + exponent * LN2_LOW) - above)
+  return exponent * LN2_HIGH - ((half - (s * (half + (even + odd)) + exponent * LN2_LOW)) - above)
 }
 
 /** Exact for powers of ten, so that rounding it up never goes a step too high. */
@@ -56,15 +53,9 @@ export function exponential(exponent: number): number {
   const low = doublings * LN2_LOW
   const rest = high - low
   const square = rest * rest
-  const correction =
-    rest -
-    square *
-      (1.66666666666666019037e-1 +
-        square *
-          (-2.77777777770155933842e-3 +
-            square *
-              (6.61375632143793436117e-5 + square * (-1.6533902205465251539e-6 + square * 4.13813679705723846039e-8))))
-  const fraction = 1 - (low - (rest * correction) / (2 - correction) - high)
+  const correction = rest - square * (1.66666666666666019037e-1 + square * (-2.77777777770155933842e-3
+    + square * (6.61375632143793436117e-5 + square * (-1.65339022054652515390e-6 + square * 4.13813679705723846039e-8))))
+  const fraction = 1 - ((low - (rest * correction) / (2 - correction)) - high)
   // In two steps: at either end of the range of doubles, the whole power of two is out of range.
   const first = doublings >> 1
   return fraction * powerOfTwo(first) * powerOfTwo(doublings - first)

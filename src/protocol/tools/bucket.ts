@@ -30,8 +30,7 @@ export class TokenBucket {
   /** How many tokens are available now, `most` at the most. */
   count(most: number, now: Instant): number {
     let there = 0
-    for (let fullAt = this.#fullAt; there < most && fullAt - this.#firstTokenMs <= now; there++)
-      fullAt = this.#without(fullAt, now)
+    for (let fullAt = this.#fullAt; there < most && fullAt - this.#firstTokenMs <= now; there++) fullAt = this.#without(fullAt, now)
     return there
   }
 

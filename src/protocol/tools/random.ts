@@ -7,17 +7,7 @@ export interface Random {
 }
 
 /** What a stream is for. Each purpose has a stream of its own, so that an extra draw for one does not shift the others. */
-export type RandomPurpose =
-  | 'instance'
-  | 'nonce'
-  | 'cookie'
-  | 'seal'
-  | 'rotation'
-  | 'helpers'
-  | 'gossip'
-  | 'timing'
-  | 'messages'
-  | 'discovery'
+export type RandomPurpose = 'instance' | 'nonce' | 'cookie' | 'seal' | 'rotation' | 'helpers' | 'gossip' | 'timing' | 'messages' | 'discovery'
 
 /** Gives the stream of a purpose: the same stream each time. */
 export type Randomness = (purpose: RandomPurpose) => Random
@@ -50,12 +40,7 @@ export function shuffle<Item>(random: Random, items: Item[]): Item[] {
 }
 
 /** Up to `count` different items of `items` that pass `fits`, each choice equally likely. Does not change `items`. */
-export function sample<Item>(
-  random: Random,
-  items: readonly Item[],
-  count: number,
-  fits: (item: Item) => boolean,
-): Item[] {
+export function sample<Item>(random: Random, items: readonly Item[], count: number, fits: (item: Item) => boolean): Item[] {
   if (items.length > 8 * count) {
     const drawn = sampleByDrawing(random, items, count, fits)
     if (drawn !== undefined) return drawn
@@ -74,12 +59,7 @@ export function sample<Item>(
 /**
  * Samples a few out of many without looking at every item: draws until it has enough; undefined if too many draws did not fit.
  */
-function sampleByDrawing<Item>(
-  random: Random,
-  items: readonly Item[],
-  count: number,
-  fits: (item: Item) => boolean,
-): Item[] | undefined {
+function sampleByDrawing<Item>(random: Random, items: readonly Item[], count: number, fits: (item: Item) => boolean): Item[] | undefined {
   const found: Item[] = []
   for (let draws = 0; draws < 4 * count && found.length < count; draws++) {
     const item = items[below(random, items.length)] as Item

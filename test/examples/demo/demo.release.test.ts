@@ -18,24 +18,17 @@ describe.concurrent('The demo', () => {
     for (const scene of SCENE_NAMES) expect(output).toMatch(new RegExp(`^✓ ${scene} `, 'm'))
     expect(output.split('\n').filter((line) => line.length > 80)).toEqual([])
     const unwrapped = output.replaceAll(/\n {15}/g, ' ')
-    const seen = [...unwrapped.matchAll(/✓ (api|web|jobs|mail|auth) +saw (.*), after/g)].map(
-      ([, who, what]) => `${who}: ${what}`,
-    )
+    const seen = [...unwrapped.matchAll(/✓ (api|web|jobs|mail|auth) +saw (.*), after/g)].map(([, who, what]) => `${who}: ${what}`)
     const byAllBut = (name: string, what: string): readonly string[] =>
       ['api', 'web', 'jobs', 'mail', 'auth'].filter((other) => other !== name).map((observer) => `${observer}: ${what}`)
     expect(seen).toEqual([
-      'api: web, jobs, mail and auth join',
-      'web: api, jobs, mail and auth join',
-      'jobs: api, web, mail and auth join',
-      'mail: api, web, jobs and auth join',
-      'auth: api, web, jobs and mail join',
+      'api: web, jobs, mail and auth join', 'web: api, jobs, mail and auth join', 'jobs: api, web, mail and auth join',
+      'mail: api, web, jobs and auth join', 'auth: api, web, jobs and mail join',
       ...byAllBut('jobs', 'jobs become draining'),
       ...byAllBut('mail', 'mail become awake'),
-      ...byAllBut('auth', 'auth leave (replaced) and a new instance of auth join'),
-      'auth: api, web, jobs and mail join',
+      ...byAllBut('auth', 'auth leave (replaced) and a new instance of auth join'), 'auth: api, web, jobs and mail join',
       ...byAllBut('web', 'web leave (left)'),
-      ...byAllBut('web', 'a new instance of web join'),
-      'web: api, jobs, mail and auth join',
+      ...byAllBut('web', 'a new instance of web join'), 'web: api, jobs, mail and auth join',
       ...byAllBut('api', 'api become rotated'),
       ...byAllBut('web', 'web become busy and web become done'),
       ...byAllBut('jobs', 'jobs leave (failed)'),

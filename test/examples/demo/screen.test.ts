@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { duration, Screen, type Output } from '../../../examples/demo/screen.ts'
 import { SCENES } from '../../../examples/demo/scenes.ts'
 
-const LONG =
-  'waits, and says at some length what for, so that this line does not fit any terminal of the usual width at all'
+const LONG = 'waits, and says at some length what for, so that this line does not fit any terminal of the usual width at all'
 
 type Terminal = Omit<Output, 'write'>
 

@@ -1,27 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import {
-  isGood,
-  verdict,
-  Watch,
-  type Expectation,
-  type Outcome,
-  type Sight,
-  type Told,
-} from '../../../examples/demo/watch.ts'
+import { isGood, verdict, Watch, type Expectation, type Outcome, type Sight, type Told } from '../../../examples/demo/watch.ts'
 
 function told(type: 'join' | 'suspect', name: string): Told {
-  const member = {
-    name,
-    instance: '',
-    host: '',
-    port: 1,
-    address: '',
-    metadata: { status: '' },
-    state: 'alive',
-    incarnation: 1,
-    startedAtMs: 1,
-    returns: 0,
-  } as const
+  const member = { name, instance: '', host: '', port: 1, address: '', metadata: { status: '' }, state: 'alive', incarnation: 1, startedAtMs: 1, returns: 0 } as const
   return type === 'join' ? { type, member } : { type, member, accuser: 'a' }
 }
 
@@ -43,19 +24,12 @@ describe('What a process of the demo saw', () => {
     const sights = [sight('join', 'b'), sight('join', 'c'), sight('join', 'd')]
     const all = await outcomeOf({ sights }, told('join', 'd'), told('join', 'c'), told('join', 'b'))
     expect([isGood(all), words(all)]).toEqual([true, 'saw b, c and d join,'])
-    const mixed = await outcomeOf(
-      { sights: [sight('join', 'b'), sight('suspect', 'c')] },
-      told('suspect', 'c'),
-      told('join', 'b'),
-    )
+    const mixed = await outcomeOf({ sights: [sight('join', 'b'), sight('suspect', 'c')] }, told('suspect', 'c'), told('join', 'b'))
     expect(words(mixed)).toBe('saw b join and c suspect,')
   })
 
   it('is not good where something is missing, and says what', async () => {
-    const outcome = await outcomeOf(
-      { sights: [sight('join', 'b'), sight('join', 'c'), sight('join', 'd')] },
-      told('join', 'c'),
-    )
+    const outcome = await outcomeOf({ sights: [sight('join', 'b'), sight('join', 'c'), sight('join', 'd')] }, told('join', 'c'))
     expect([isGood(outcome), words(outcome)]).toEqual([false, 'did not see b and d join'])
   })
 
@@ -63,8 +37,6 @@ describe('What a process of the demo saw', () => {
     const expectation = { sights: [sight('join', 'b')], never: sight('suspect', 'b') }
     const amiss = await outcomeOf(expectation, told('suspect', 'b'), told('join', 'b'))
     expect([isGood(amiss), verdict(amiss)]).toEqual([false, 'SAW b suspect, which must not happen'])
-    expect(isGood(await outcomeOf(expectation, told('join', 'b'), told('suspect', 'b'), told('suspect', 'c')))).toBe(
-      true,
-    )
+    expect(isGood(await outcomeOf(expectation, told('join', 'b'), told('suspect', 'b'), told('suspect', 'c')))).toBe(true)
   })
 })

@@ -10,14 +10,12 @@ import { at, FULL, ofKind, seeded } from '../../protocol/support.ts'
 import { below } from '../../../src/protocol/tools/random.ts'
 import { type Process, World } from '../../protocol/world.ts'
 
-const names = (count: number): [string, ...string[]] =>
-  Array.from({ length: count }, (_, index) => `m${index}`) as [string, ...string[]]
+const names = (count: number): [string, ...string[]] => Array.from({ length: count }, (_, index) => `m${index}`) as [string, ...string[]]
 const data = (byte: number): Uint8Array => Uint8Array.of(byte)
 
 let nextId = 0
 const broadcastOf = (bytes) => ({ type: 'broadcast', id: nextId++, data: bytes })
-const eventsIn = (log, type) =>
-  log.flatMap(({ event }) => (event.layer === 'broadcast' && event.event.type === type ? [event.event] : []))
+const eventsIn = (log, type) => log.flatMap(({ event }) => (event.layer === 'broadcast' && event.event.type === type ? [event.event] : []))
 const messagesIn = (log) => eventsIn(log, 'message')
 
 /** What a process was told that others have said, in order. */
@@ -67,10 +65,7 @@ describe('M1 A broadcast', () => {
     const processes = world.cluster({ names: names(6), settings: FULL })
     const [first, ...others] = processes as [Process, ...Process[]]
     const isFirst = ({ address }: Process): boolean => sameAddress(address, first.address)
-    world.loses = ({ from, to }) =>
-      processes.some(
-        (process) => isFirst(process) && sameAddress(from, process.address) !== sameAddress(to, process.address),
-      )
+    world.loses = ({ from, to }) => processes.some((process) => isFirst(process) && sameAddress(from, process.address) !== sameAddress(to, process.address))
     for (let number = 1; number <= 40; number++) {
       say(world, others[number % 5] as Process, number)
       world.run(1400)
@@ -78,17 +73,14 @@ describe('M1 A broadcast', () => {
     expect(heardBy(first)).toEqual([])
     world.loses = () => false
     world.run(30_000)
-    expect([...heardBy(first)].sort((one, other) => one - other)).toEqual(
-      Array.from({ length: 40 }, (_, index) => index + 1),
-    )
+    expect([...heardBy(first)].sort((one, other) => one - other)).toEqual(Array.from({ length: 40 }, (_, index) => index + 1))
   })
 
   it('does not wait until all is mended that another life has said', () => {
     const world = new World()
     const [a, b, c] = world.cluster({ names: ['a', 'b', 'c'], settings: FULL }) as [Process, Process, Process]
     world.loses = ({ to, packet }) => packet.message.kind === 'broadcast' && sameAddress(to, c.address)
-    for (let number = 0; number < 60; number++)
-      a.input((engine) => engine.command('broadcast', broadcastOf(new Uint8Array(800).fill(1)), at(world.nowMs)))
+    for (let number = 0; number < 60; number++) a.input((engine) => engine.command('broadcast', broadcastOf(new Uint8Array(800).fill(1)), at(world.nowMs)))
     world.run(10)
     say(world, b, 2)
     world.run(1000)
@@ -106,16 +98,7 @@ describe('M1 A broadcast', () => {
     const inTwoMonths = at(world.nowMs + 60 * 24 * 60 * 60 * 1000)
     const lives = [{ instance, ranges: [1, LAST_NUMBER] }]
     a.input((engine) => {
-      engine.receive(
-        {
-          sender: b.engine.self,
-          message: { kind: 'heard', forMs: 0, behind: instance, through: instance, lives, opens: false },
-          updates: [],
-        },
-        b.address,
-        500,
-        inTwoMonths,
-      )
+      engine.receive({ sender: b.engine.self, message: { kind: 'heard', forMs: 0, behind: instance, through: instance, lives, opens: false }, updates: [] }, b.address, 500, inTwoMonths)
       engine.command('broadcast', broadcastOf(data(1)), inTwoMonths)
       engine.duties(inTwoMonths)
       expect(ofKind(engine.takeTransmits(), 'broadcast')[0]?.message.items[0]?.number).toBe(1)
@@ -148,14 +131,10 @@ describe('M1 A broadcast', () => {
     const random = seeded(3)
     const copies = [...kept]
     for (let round = 0; round < 10; round++) {
-      for (let copy = 0; copy < 20; copy++)
-        world.carry(...(copies[below(random, copies.length)] as Parameters<World['carry']>))
+      for (let copy = 0; copy < 20; copy++) world.carry(...(copies[below(random, copies.length)] as Parameters<World['carry']>))
       world.run(20_000)
     }
-    for (const process of processes.slice(1))
-      expect([...heardBy(process)].sort((one, other) => one - other)).toEqual(
-        Array.from({ length: 20 }, (_, index) => index + 1),
-      )
+    for (const process of processes.slice(1)) expect([...heardBy(process)].sort((one, other) => one - other)).toEqual(Array.from({ length: 20 }, (_, index) => index + 1))
   })
 
   it('is forgotten after two minutes, and then nobody compares any more', () => {
@@ -165,11 +144,7 @@ describe('M1 A broadcast', () => {
     world.run(KEPT_MS + COMPARED_EACH_MS)
     const before = world.sent.length
     world.run(10_000)
-    expect(
-      world.sent
-        .slice(before)
-        .filter(({ packet: { message } }) => message.kind === 'heard' || message.kind === 'broadcast'),
-    ).toEqual([])
+    expect(world.sent.slice(before).filter(({ packet: { message } }) => message.kind === 'heard' || message.kind === 'broadcast')).toEqual([])
     expect(others.map(heardBy)).toEqual([[1], [1]])
   })
 })
@@ -180,14 +155,9 @@ describe('M2 What services say has a budget', () => {
     const processes = world.cluster({ names: names(8), settings: FULL })
     const [a] = processes as [Process]
     const before = world.sent.length
-    for (let number = 0; number < 400; number++)
-      a.input((engine) =>
-        engine.command('broadcast', broadcastOf(new Uint8Array(800).fill(number % 251)), at(world.nowMs)),
-      )
+    for (let number = 0; number < 400; number++) a.input((engine) => engine.command('broadcast', broadcastOf(new Uint8Array(800).fill(number % 251)), at(world.nowMs)))
     world.run(1000)
-    const fromA = world.sent
-      .slice(before)
-      .filter(({ from, packet }) => sameAddress(from, a.address) && packet.message.kind === 'broadcast')
+    const fromA = world.sent.slice(before).filter(({ from, packet }) => sameAddress(from, a.address) && packet.message.kind === 'broadcast')
     expect(fromA.length).toBeLessThanOrEqual(2 * PASSED_ON_PER_SECOND)
     expect(eventsIn(a.log, 'sent').length).toBeLessThan(400)
     world.run(30_000)
@@ -201,36 +171,20 @@ describe('M2 What services say has a budget', () => {
     const self = a.engine.self
     for (let number = 1; number <= TAKEN_PER_SECOND + 50; number++) {
       const item = { name: 'a', instance: self.instance, number, ageMs: 0, asks: false, data: data(1) }
-      b.input((engine) =>
-        engine.receive(
-          {
-            sender: self,
-            message: { kind: 'broadcast', targetInstance: engine.self.instance, items: [item], hasMore: false },
-            updates: [],
-          },
-          a.address,
-          100,
-          at(world.nowMs),
-        ),
-      )
+      b.input((engine) => engine.receive({ sender: self, message: { kind: 'broadcast', targetInstance: engine.self.instance, items: [item], hasMore: false }, updates: [] }, a.address, 100, at(world.nowMs)))
     }
     expect(heardBy(b)).toHaveLength(TAKEN_PER_SECOND)
     expect([b.engine.counters.ignored.flood, b.log.at(-1)?.event.event]).toEqual([50, { type: 'flood', name: 'a' }])
   })
 
-  it.each([
-    ['strangers are', false],
-    ['what may be a recording of members is', true],
-  ])('and %s not listened to at all', (_, isLate) => {
+  it.each([['strangers are', false], ['what may be a recording of members is', true]])('and %s not listened to at all', (_, isLate) => {
     const world = new World()
     const [a, b] = world.cluster({ names: ['a', 'b'], settings: FULL }) as [Process, Process]
     const sender = isLate ? a.engine.self : { ...a.engine.self, name: 'x', instance: 'feedfeedfeedfeed' as never }
     const item = { name: 'a', instance: a.engine.self.instance, number: 1, ageMs: 0, asks: false, data: data(1) }
     const { instance: targetInstance } = b.engine.self
     const message = { kind: 'broadcast', targetInstance, items: [item], hasMore: false } as const
-    b.input((engine) =>
-      engine.receive({ sender, message, updates: [], ...(isLate && { isLate }) }, a.address, 100, at(world.nowMs)),
-    )
+    b.input((engine) => engine.receive({ sender, message, updates: [], ...(isLate && { isLate }) }, a.address, 100, at(world.nowMs)))
     expect([heardBy(b), b.engine.counters.ignored.stranger]).toEqual([[], 1])
   })
 })

@@ -6,23 +6,13 @@ import type { Instance } from '../../../src/protocol/types.ts'
 import { at } from '../../protocol/support.ts'
 
 function kept(name: string, number: number, bornMs = 0): Kept {
-  return {
-    said: { name, instance: name as Instance, number, asks: false, data: new Uint8Array(0) },
-    bornAt: at(bornMs),
-    toldFrom: at(bornMs),
-    targets: [],
-  }
+  return { said: { name, instance: name as Instance, number, asks: false, data: new Uint8Array(0) }, bornAt: at(bornMs), toldFrom: at(bornMs), targets: [] }
 }
 
 const textOf = ({ said: { name, number } }: Kept): string => `${name}${number}`
 
 function missing(all: KeptBroadcasts, heard: Readonly<Record<string, readonly number[]>> = {}): readonly string[] {
-  return [
-    ...all.missing(
-      (instance) => heard[instance] ?? [],
-      () => true,
-    ),
-  ].map(textOf)
+  return [...all.missing((instance) => heard[instance] ?? [], () => true)].map(textOf)
 }
 
 describe('The broadcasts that are kept', () => {
@@ -35,17 +25,13 @@ describe('The broadcasts that are kept', () => {
 
   it('are those that were added and whose numbers are in none of the ranges, whatever came first', () => {
     const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 40 })
-    const ends = fc
-      .uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 12 })
-      .map((drawn) => drawn.sort((one, other) => one - other).slice(0, 2 * (drawn.length >> 1)))
-    fc.assert(
-      fc.property(numbers, ends, (said, ranges) => {
-        const all = new KeptBroadcasts(() => {})
-        for (const number of said) all.add(kept('a', number, number % 7))
-        const wanted = said.filter((number) => !isWithin(number, ranges)).sort((one, other) => one - other)
-        expect(missing(all, { a: ranges })).toEqual(wanted.map((number) => `a${number}`))
-      }),
-    )
+    const ends = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 12 }).map((drawn) => drawn.sort((one, other) => one - other).slice(0, 2 * (drawn.length >> 1)))
+    fc.assert(fc.property(numbers, ends, (said, ranges) => {
+      const all = new KeptBroadcasts(() => {})
+      for (const number of said) all.add(kept('a', number, number % 7))
+      const wanted = said.filter((number) => !isWithin(number, ranges)).sort((one, other) => one - other)
+      expect(missing(all, { a: ranges })).toEqual(wanted.map((number) => `a${number}`))
+    }))
   })
 
   it('are forgotten by age, also those heard late, and the first of who says most where there is no room', () => {

@@ -5,27 +5,23 @@ import { at } from '../../protocol/support.ts'
 
 describe('The numbers that were heard of a life', () => {
   it('are known in whatever order they come, each new once', () => {
-    fc.assert(
-      fc.property(fc.array(fc.integer({ min: 1, max: 40 })), fc.integer({ min: 1, max: 40 }), (numbers, least) => {
-        const heard = new HeardNumbers()
-        const seen = new Set<number>()
-        for (const number of numbers) {
-          expect(heard.add(number, at(0))).toBe(!seen.has(number))
-          seen.add(number)
-        }
-        for (let number = 0; number <= 41; number++) expect(heard.has(number)).toBe(seen.has(number))
-        const listed = heard.from(least)
-        const again = new HeardNumbers()
-        for (let index = 0; index < listed.length; index += 2)
-          for (let number = listed[index] as number; number <= (listed[index + 1] as number); number++)
-            again.add(number, at(0))
-        for (let number = 0; number <= 41; number++) expect(again.has(number)).toBe(seen.has(number) && number >= least)
-        expect(heard.hasAll(listed)).toBe(true)
-        const missing = Array.from({ length: 41 }, (_, number) => number).find((number) => !seen.has(number)) as number
-        expect(heard.hasAll([missing, missing])).toBe(false)
-        expect(heard.hasAll([missing, 41])).toBe(false)
-      }),
-    )
+    fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 40 })), fc.integer({ min: 1, max: 40 }), (numbers, least) => {
+      const heard = new HeardNumbers()
+      const seen = new Set<number>()
+      for (const number of numbers) {
+        expect(heard.add(number, at(0))).toBe(!seen.has(number))
+        seen.add(number)
+      }
+      for (let number = 0; number <= 41; number++) expect(heard.has(number)).toBe(seen.has(number))
+      const listed = heard.from(least)
+      const again = new HeardNumbers()
+      for (let index = 0; index < listed.length; index += 2) for (let number = listed[index] as number; number <= (listed[index + 1] as number); number++) again.add(number, at(0))
+      for (let number = 0; number <= 41; number++) expect(again.has(number)).toBe(seen.has(number) && number >= least)
+      expect(heard.hasAll(listed)).toBe(true)
+      const missing = Array.from({ length: 41 }, (_, number) => number).find((number) => !seen.has(number)) as number
+      expect(heard.hasAll([missing, missing])).toBe(false)
+      expect(heard.hasAll([missing, 41])).toBe(false)
+    }))
   })
 
   it('have a bounded number of gaps, none of which ever counts as heard: what would make one more waits until the oldest range can be forgotten', () => {

@@ -40,10 +40,7 @@ describe('A member that is hidden', () => {
     const { town, choosy, heard } = await choosyPair()
     expect(choosy.send('m1', 1)).toBe(false)
     await expect(town.settled(choosy.ask('m1', 2))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
-    expect(await town.settled(choosy.askAll(3, { timeoutMs: 60_000 }).next(), 100)).toEqual({
-      value: undefined,
-      done: true,
-    })
+    expect(await town.settled(choosy.askAll(3, { timeoutMs: 60_000 }).next(), 100)).toEqual({ value: undefined, done: true })
     await town.run(1000)
     expect(heard).toEqual([])
   })
@@ -60,11 +57,7 @@ describe('A member that is hidden', () => {
 
   it('is not heard because it was listed before it failed and came back', async () => {
     let admits = true
-    const sim = new Simulation({
-      seed: 1,
-      members: 3,
-      options: (name) => (name === 'm0' ? { admit: () => admits } : {}),
-    })
+    const sim = new Simulation({ seed: 1, members: 3, options: (name) => (name === 'm0' ? { admit: () => admits } : {}) })
     const heard: unknown[] = []
     sim.cluster('m0').on('message', ({ data }) => heard.push(data))
     await sim.run(5000)
@@ -73,12 +66,7 @@ describe('A member that is hidden', () => {
     admits = false
     sim.heal()
     await sim.run(20_000)
-    expect(
-      sim
-        .cluster('m0')
-        .members()
-        .map(({ name }) => name),
-    ).toEqual(['m0', 'm1'])
+    expect(sim.cluster('m0').members().map(({ name }) => name)).toEqual(['m0', 'm1'])
     expect(sim.cluster('m2').send('m0', 'here I am')).toBe(true)
     await sim.run(1000)
     expect(heard).toEqual([])
@@ -161,30 +149,17 @@ describe('A service whose functions return promises, which may reject', () => {
     await town.settled(first.start())
     const returns = (): Promise<never> => Promise.reject(new Error('too late'))
     // Its own metadata is read by the same function, and refused at once.
-    expect(() => town.make('m1', { readMetadata: returns })).toThrow(
-      expect.objectContaining({ code: 'ROLLCALL_METADATA_TYPE' }),
-    )
-    const second = town.make('m1', {
-      seeds: [first.self.address],
-      readMessage: returns,
-      readMetadata: (raw) => (raw === 'own' ? raw : returns()),
-      metadata: 'own',
-    })
+    expect(() => town.make('m1', { readMetadata: returns })).toThrow(expect.objectContaining({ code: 'ROLLCALL_METADATA_TYPE' }))
+    const second = town.make('m1', { seeds: [first.self.address], readMessage: returns, readMetadata: (raw) => (raw === 'own' ? raw : returns()), metadata: 'own' })
     const warnings: string[] = []
-    second.on('warning', ({ code, message }) =>
-      warnings.push(`${code} ${/read\w+ returned a promise/.exec(message)?.[0]}`),
-    )
+    second.on('warning', ({ code, message }) => warnings.push(`${code} ${/read\w+ returned a promise/.exec(message)?.[0]}`))
     await town.settled(second.start())
     await town.settled(first.waitFor('m1'))
     expect([second.size, warnings]).toEqual([1, ['ROLLCALL_METADATA_TYPE readMetadata returned a promise']])
     await town.settled(first.setMetadata('own'))
     first.send('m1', 1)
     await town.run(1000)
-    expect([second.size, warnings.at(-1), second.stats().refused]).toMatchObject([
-      2,
-      'ROLLCALL_MESSAGE readMessage returned a promise',
-      { metadata: 1, messages: 1 },
-    ])
+    expect([second.size, warnings.at(-1), second.stats().refused]).toMatchObject([2, 'ROLLCALL_MESSAGE readMessage returned a promise', { metadata: 1, messages: 1 }])
   })
 })
 
@@ -196,25 +171,16 @@ describe('An answer that readMessage refuses', () => {
       return raw
     }
     const [asker, ...others] = await town.members(3, { readMessage })
-    for (const [index, other] of others.entries())
-      other.on('message', ({ reply }) => reply(index === 0 ? 'nonsense' : 'fine'))
+    for (const [index, other] of others.entries()) other.on('message', ({ reply }) => reply(index === 0 ? 'nonsense' : 'fine'))
     const warnings: string[] = []
     asker.on('warning', ({ message }) => warnings.push(message))
     const answers: string[] = []
     const read = async (): Promise<void> => {
-      for await (const { from, data } of asker.askAll('?', { timeoutMs: 60_000 }))
-        answers.push(`${from.name} ${String(data)}`)
+      for await (const { from, data } of asker.askAll('?', { timeoutMs: 60_000 })) answers.push(`${from.name} ${String(data)}`)
     }
     await town.settled(read(), 1000)
-    expect([answers, warnings]).toEqual([
-      ['m2 fine'],
-      [expect.stringMatching(/^a reply from "m1" .* cannot be read \(not understood\)/)],
-    ])
-    const refusal = {
-      code: 'ROLLCALL_MESSAGE',
-      message: 'the reply from "m1" cannot be read (not understood)',
-      cause: new TypeError('not understood'),
-    }
+    expect([answers, warnings]).toEqual([['m2 fine'], [expect.stringMatching(/^a reply from "m1" .* cannot be read \(not understood\)/)]])
+    const refusal = { code: 'ROLLCALL_MESSAGE', message: 'the reply from "m1" cannot be read (not understood)', cause: new TypeError('not understood') }
     await expect(town.settled(asker.ask('m1', '?'))).rejects.toMatchObject(refusal)
     expect(asker.stats().refused.messages).toBe(2)
   })
@@ -229,9 +195,6 @@ describe('Messages that wait', () => {
       seen.push(item)
       early.add(item)
     }
-    expect([seen, early.all(() => true)]).toEqual([
-      [1, 3],
-      [2, 1, 3],
-    ])
+    expect([seen, early.all(() => true)]).toEqual([[1, 3], [2, 1, 3]])
   })
 })

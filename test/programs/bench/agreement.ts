@@ -23,37 +23,21 @@ export interface AgreementRow {
 }
 
 /** `Simulator` may be the class of another release. */
-export async function measureAgreement(
-  { members, loss, seeds }: { readonly members: number; readonly loss: number; readonly seeds: number },
-  Simulator = Simulation,
-): Promise<AgreementRow> {
+export async function measureAgreement({ members, loss, seeds }: { readonly members: number; readonly loss: number; readonly seeds: number }, Simulator = Simulation): Promise<AgreementRow> {
   const timesMs: Record<Change, number[]> = { start: [], update: [], vanished: [], halves: [], healed: [] }
   const half = new Set(podNames(Math.floor(members / 2)))
   const [first, last] = [podName(0), podName(members - 1)]
   let removedAlive = 0
   for (let seed = 1; seed <= seeds; seed++) {
-    await using sim = new Simulator<undefined, OrdinaryMetadata>({
-      seed,
-      members: podNames(members),
-      options: ordinaryOptions,
-      checks: false,
-      network: { latencyMs: [0.2, 1], loss },
-    })
-    sim.on(
-      'leave',
-      (observer, { name }) =>
-        void (half.has(observer) === half.has(name) && sim.running.includes(name) && removedAlive++),
-    )
+    await using sim = new Simulator<undefined, OrdinaryMetadata>({ seed, members: podNames(members), options: ordinaryOptions, checks: false, network: { latencyMs: [0.2, 1], loss } })
+    sim.on('leave', (observer, { name }) => void (half.has(observer) === half.has(name) && sim.running.includes(name) && removedAlive++))
     // Not `converged()`: where a fifth of the packets is lost, somebody is a suspect at nearly all times.
     const time = async (change: Change, shows: (observer: string) => boolean): Promise<void> => {
       const [begunAt, waiting] = [sim.now, [...sim.running]]
-      await sim.runUntil(
-        () => {
-          while (waiting.length > 0 && shows(waiting.at(-1) as string)) waiting.pop()
-          return waiting.length === 0
-        },
-        { withinMs: 120_000 },
-      )
+      await sim.runUntil(() => {
+        while (waiting.length > 0 && shows(waiting.at(-1) as string)) waiting.pop()
+        return waiting.length === 0
+      }, { withinMs: 120_000 })
       timesMs[change].push(sim.now - begunAt)
       await sim.run(change === 'update' ? REST_MS / UPDATES : REST_MS)
     }
@@ -71,9 +55,6 @@ export async function measureAgreement(
     sim.heal()
     await time('healed', (observer) => sizeAt(observer) === members - 1)
   }
-  const medianMs = Object.fromEntries(CHANGES.map((change) => [change, median(timesMs[change])])) as Record<
-    Change,
-    number
-  >
+  const medianMs = Object.fromEntries(CHANGES.map((change) => [change, median(timesMs[change])])) as Record<Change, number>
   return { loss, medianMs, removedAlive }
 }

@@ -20,25 +20,11 @@ const GIB = 20
  */
 export function wishOf(words: readonly string[]): Wish {
   try {
-    const { values } = parseArgs({
-      args: [...words],
-      options: {
-        members: { type: 'string' },
-        large: { type: 'string' },
-        datagrams: { type: 'string' },
-        agreement: { type: 'string' },
-        deaths: { type: 'string' },
-        talking: { type: 'boolean' },
-        broadcasts: { type: 'string' },
-        gib: { type: 'string' },
-      },
-    })
+    const { values } = parseArgs({ args: [...words], options: { members: { type: 'string' }, large: { type: 'string' }, datagrams: { type: 'string' }, agreement: { type: 'string' }, deaths: { type: 'string' }, talking: { type: 'boolean' }, broadcasts: { type: 'string' }, gib: { type: 'string' } } })
     if (values.large !== undefined) {
       const [members, gib] = [count(values.large), Number(values.gib ?? GIB)]
       if (!(gib > 0)) return { kind: 'wrong', problem: `--gib ${values.gib}: must be a number of GiB above 0` }
-      return members === undefined
-        ? wrong('large', values.large)
-        : { kind: 'large', members, mostResidentBytes: gib * 2 ** 30 }
+      return members === undefined ? wrong('large', values.large) : { kind: 'large', members, mostResidentBytes: gib * 2 ** 30 }
     }
     for (const kind of ['datagrams', 'agreement'] as const) {
       const given = values[kind]
@@ -48,9 +34,7 @@ export function wishOf(words: readonly string[]): Wish {
     }
     if (values.deaths !== undefined) {
       const deaths = count(values.deaths)
-      return deaths === undefined
-        ? wrong('deaths', values.deaths)
-        : { kind: 'deaths', deaths, talking: values.talking === true }
+      return deaths === undefined ? wrong('deaths', values.deaths) : { kind: 'deaths', deaths, talking: values.talking === true }
     }
     if (values.broadcasts !== undefined) {
       const broadcasts = count(values.broadcasts)

@@ -44,9 +44,7 @@ const MOST_TALKING = 64
 /** The cases; with `talking`, those that can be measured with it, each without and with it. */
 export function deathsCases(talking: boolean): readonly Omit<DeathsOptions, 'deaths' | 'seed'>[] {
   if (!talking) return DEATHS.map((row) => ({ ...row, talking }))
-  return DEATHS.filter(({ members, profile }) => members <= MOST_TALKING && profile === undefined).flatMap((row) =>
-    [false, true].map((talks) => ({ ...row, talking: talks })),
-  )
+  return DEATHS.filter(({ members, profile }) => members <= MOST_TALKING && profile === undefined).flatMap((row) => [false, true].map((talks) => ({ ...row, talking: talks })))
 }
 
 /** Fifty a second: about twice what 64 members can carry. */
@@ -57,13 +55,7 @@ const LONG = 'x'.repeat(800)
 export async function measureDeaths(options: DeathsOptions): Promise<DeathsRow> {
   const { members, death, deaths, seed, talking, profile, loss } = options
   const dice = new Dice(seed, 'deaths')
-  await using sim = new Simulation({
-    seed,
-    members: podNames(members),
-    warm: true,
-    network: { latencyMs: [0.2, 1], loss },
-    options: (name) => ({ ...ordinaryOptions(name), profile }),
-  })
+  await using sim = new Simulation({ seed, members: podNames(members), warm: true, network: { latencyMs: [0.2, 1], loss }, options: (name) => ({ ...ordinaryOptions(name), profile }) })
   const untold = new Set<string>()
   let victim = ''
   let removedAlive = 0
@@ -73,10 +65,7 @@ export async function measureDeaths(options: DeathsOptions): Promise<DeathsRow> 
   })
   const tookMs: number[] = []
   const talk = (): void => {
-    sim
-      .cluster(dice.one(sim.running))
-      .broadcast(LONG)
-      .catch(() => {})
+    sim.cluster(dice.one(sim.running)).broadcast(LONG).catch(() => {})
     sim.at(sim.now + TALK_MS, talk)
   }
   if (talking) sim.at(0, talk)

@@ -27,21 +27,12 @@ const SPACING_MS = 100
 /** Longer than it takes to find what is missing. */
 const REPAIR_MS = 30_000
 
-export const BROADCASTS: readonly Omit<BroadcastsOptions, 'broadcasts'>[] = [8, 64, 500].flatMap((members) =>
-  [0, 0.05, 0.2].map((loss) => ({ members, loss })),
-)
+export const BROADCASTS: readonly Omit<BroadcastsOptions, 'broadcasts'>[] = [8, 64, 500].flatMap((members) => [0, 0.05, 0.2].map((loss) => ({ members, loss })))
 
 export async function measureBroadcasts(options: BroadcastsOptions): Promise<BroadcastsRow> {
   const { members, loss, broadcasts } = options
   const dice = new Dice(members, 'broadcasts')
-  await using sim = new Simulation({
-    seed: 1,
-    members: podNames(members),
-    options: ordinaryOptions,
-    warm: true,
-    checks: false,
-    network: { latencyMs: [0.2, 1], loss },
-  })
+  await using sim = new Simulation({ seed: 1, members: podNames(members), options: ordinaryOptions, warm: true, checks: false, network: { latencyMs: [0.2, 1], loss } })
   await sim.run(2000)
   /** Index: number of the broadcast. */
   const [said, heard, last]: [number[], number[], number[]] = [[], [], []]
@@ -58,10 +49,7 @@ export async function measureBroadcasts(options: BroadcastsOptions): Promise<Bro
   }
   for (let number = 0; number < broadcasts; number++) {
     said[number] = sim.now
-    sim
-      .cluster(dice.one(sim.running))
-      .broadcast(number)
-      .catch(() => {})
+    sim.cluster(dice.one(sim.running)).broadcast(number).catch(() => {})
     await sim.run(SPACING_MS)
   }
   await sim.run(REPAIR_MS)

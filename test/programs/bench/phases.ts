@@ -36,11 +36,7 @@ export interface PhasesRow {
 }
 
 /** Ordinary members, no faults, without checks. Reports after each step what has been used; rejects if that exceeds `mostResidentBytes`. */
-export async function measurePhases(
-  { members, mostResidentBytes }: PhasesOptions,
-  meter: Meter,
-  tell: (progress: Progress) => void,
-): Promise<PhasesRow> {
+export async function measurePhases({ members, mostResidentBytes }: PhasesOptions, meter: Meter, tell: (progress: Progress) => void): Promise<PhasesRow> {
   const heldBefore = meter.heldBytes()
   const [cpuFrom, wallFrom] = [meter.cpuSeconds(), meter.wallSeconds()]
   const sim = new Simulation({ seed: 42, members: podNames(members), options: ordinaryOptions, checks: false })
@@ -51,20 +47,12 @@ export async function measurePhases(
     if (phase === 'halves') sim.partition(half)
     if (phase === 'healed') sim.heal()
     const [begunAt, before] = [sim.now, meter.cpuSeconds()]
-    const isOver = (): boolean =>
-      phase === 'start' || phase === 'healed' ? sim.converged() : sim.now - begunAt >= MINUTE_MS
+    const isOver = (): boolean => (phase === 'start' || phase === 'healed' ? sim.converged() : sim.now - begunAt >= MINUTE_MS)
     do {
       await sim.run(STEP_MS)
       residentBytes = Math.max(residentBytes, meter.residentBytes())
-      if (residentBytes > mostResidentBytes)
-        throw new Error(`${members} members need more than ${mostResidentBytes / 2 ** 30} GiB`)
-      tell({
-        phase,
-        virtualMs: sim.now,
-        cpuSeconds: meter.cpuSeconds() - cpuFrom,
-        wallSeconds: meter.wallSeconds() - wallFrom,
-        residentBytes,
-      })
+      if (residentBytes > mostResidentBytes) throw new Error(`${members} members need more than ${mostResidentBytes / 2 ** 30} GiB`)
+      tell({ phase, virtualMs: sim.now, cpuSeconds: meter.cpuSeconds() - cpuFrom, wallSeconds: meter.wallSeconds() - wallFrom, residentBytes })
     } while (!isOver())
     cpuSeconds[phase] = meter.cpuSeconds() - before
     if (phase === 'rest') bytesPerPair = (meter.heldBytes() - heldBefore) / members ** 2

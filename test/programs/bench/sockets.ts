@@ -33,10 +33,7 @@ export async function startReal(members: number): Promise<readonly Cluster[]> {
 }
 
 /** After `settleMs`, news of the start has been told, and only probes are left. */
-export async function measureSockets(
-  options: { readonly members: number; readonly settleMs: number; readonly restMs: number },
-  meter: Meter,
-): Promise<SocketsRow> {
+export async function measureSockets(options: { readonly members: number; readonly settleMs: number; readonly restMs: number }, meter: Meter): Promise<SocketsRow> {
   const { members, settleMs, restMs } = options
   const restMicros = async (): Promise<number> => {
     await sleep(settleMs)
@@ -59,20 +56,16 @@ export async function measureSockets(
 }
 
 /** Each asks another one every {@link PROBE_MS}, at moments of its own, and answers whoever asks it. */
-async function bareSockets(
-  count: number,
-): Promise<readonly { readonly socket: Socket; readonly timer: NodeJS.Timeout }[]> {
+async function bareSockets(count: number): Promise<readonly { readonly socket: Socket; readonly timer: NodeJS.Timeout }[]> {
   const [question, answer] = [Buffer.alloc(QUESTION_BYTES, 1), Buffer.alloc(ANSWER_BYTES)]
   const sockets = Array.from({ length: count }, () => createSocket('udp4'))
   await Promise.all(sockets.map((socket) => new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve))))
   const ports = sockets.map((socket) => socket.address().port)
-  return Promise.all(
-    sockets.map(async (socket, index) => {
-      socket.on('message', (datagram, { port }) => void (datagram[0] === 1 && socket.send(answer, port, '127.0.0.1')))
-      await sleep((index * PROBE_MS) / count)
-      let turn = index
-      const ask = (): void => socket.send(question, ports[++turn % count] as number, '127.0.0.1')
-      return { socket, timer: setInterval(ask, PROBE_MS) }
-    }),
-  )
+  return Promise.all(sockets.map(async (socket, index) => {
+    socket.on('message', (datagram, { port }) => void (datagram[0] === 1 && socket.send(answer, port, '127.0.0.1')))
+    await sleep((index * PROBE_MS) / count)
+    let turn = index
+    const ask = (): void => socket.send(question, ports[++turn % count] as number, '127.0.0.1')
+    return { socket, timer: setInterval(ask, PROBE_MS) }
+  }))
 }

@@ -18,11 +18,7 @@ export interface Round {
 }
 
 /** The members that block their event loop, and for how many milliseconds. */
-export const BLOCKS: ReadonlyMap<string, number> = new Map([
-  [podName(2), 200],
-  [podName(3), 2000],
-  [podName(4), 8000],
-])
+export const BLOCKS: ReadonlyMap<string, number> = new Map([[podName(2), 200], [podName(3), 2000], [podName(4), 8000]])
 
 export interface Load {
   readonly packets: number
@@ -53,7 +49,6 @@ export function rowOf(title: string, load: Load, rounds: readonly Round[], waitM
     return `${seconds(median(all))} (${seconds(Math.max(...all))})`
   })
   const counts = rounds.flatMap(({ falseRemovals }) => falseRemovals ?? [])
-  const removed =
-    counts.length === 0 ? 'n/a' : `${counts.reduce((sum, count) => sum + count)} of ${counts.length * BLOCKS.size}`
+  const removed = counts.length === 0 ? 'n/a' : `${counts.reduce((sum, count) => sum + count)} of ${counts.length * BLOCKS.size}`
   return `| ${[title, ...times, removed, short(load.packets), short(load.bytes), short(load.cpuMs)].join(' | ')} |`
 }

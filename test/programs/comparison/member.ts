@@ -15,15 +15,7 @@ const tell = (what: 'join' | 'leave', about: string): void => void process.stdou
 
 function startRollcall(profile?: 'fast'): void {
   const { Cluster } = load('rollcall')
-  const cluster = new Cluster({
-    name,
-    ...ordinaryOptions(name),
-    host: '127.0.0.1',
-    port,
-    seeds,
-    profile,
-    leaveOn: ['SIGTERM'],
-  })
+  const cluster = new Cluster({ name, ...ordinaryOptions(name), host: '127.0.0.1', port, seeds, profile, leaveOn: ['SIGTERM'] })
   cluster.on('join', (member: { readonly name: string }) => tell('join', member.name))
   cluster.on('leave', (member: { readonly name: string }) => tell('leave', member.name))
   cluster.start()
@@ -48,12 +40,7 @@ const START: Readonly<Record<string, () => void>> = {
   },
   moleculer() {
     const { ServiceBroker } = load('moleculer')
-    const broker = new ServiceBroker({
-      nodeID: name,
-      metadata: ordinaryMetadata(name),
-      transporter: 'TCP',
-      logger: false,
-    })
+    const broker = new ServiceBroker({ nodeID: name, metadata: ordinaryMetadata(name), transporter: 'TCP', logger: false })
     type Context = { readonly params: { readonly node: { readonly id: string } } }
     const events = {
       '$node.connected': (ctx: Context) => tell('join', ctx.params.node.id),

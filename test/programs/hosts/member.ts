@@ -16,10 +16,7 @@ export type Report = Told & { readonly list: readonly string[] }
 const cluster = new Cluster(JSON.parse(process.argv[2] ?? '{}'))
 
 function report(told: Told): void {
-  const list = cluster
-    .members()
-    .map(({ name, address }) => `${name}@${address}`)
-    .sort()
+  const list = cluster.members().map(({ name, address }) => `${name}@${address}`).sort()
   // The callback takes the error when the parent has just been killed.
   process.send?.({ ...told, list } satisfies Report, () => {})
 }

@@ -59,12 +59,8 @@ class RealStage implements Stage {
   constructor(scenario: HostsScenario, number: number) {
     this.#scenario = scenario
     this.#spaces = new Namespaces(number)
-    this.#hosts = new Map(
-      hostsOf(scenario).map((name, index): [string, RealHost] => [
-        name,
-        { addresses: [`10.0.0.${1 + index}`], router: undefined, devices: new Map(), process: undefined, reports: [] },
-      ]),
-    )
+    this.#hosts = new Map(hostsOf(scenario).map((name, index): [string, RealHost] =>
+      [name, { addresses: [`10.0.0.${1 + index}`], router: undefined, devices: new Map(), process: undefined, reports: [] }]))
   }
 
   /** Makes the hosts and starts their members. All at once, when all processes run: on a busy machine that takes a while. */
@@ -123,8 +119,7 @@ class RealStage implements Stage {
     if (!this.#isOpen) return void this.#waiting.push(() => this.network({ loss, mtu, latencyMs }))
     for (const name of this.#hosts.keys()) {
       if (mtu !== undefined) this.#filter(name, `meta length > ${mtu} drop`)
-      if (loss !== undefined)
-        this.#filter(name, `meta l4proto udp numgen random mod 1000 < ${Math.round(1000 * loss)} drop`)
+      if (loss !== undefined) this.#filter(name, `meta l4proto udp numgen random mod 1000 < ${Math.round(1000 * loss)} drop`)
     }
     if (Array.isArray(latencyMs)) this.#delay(latencyMs as [number, number])
   }
@@ -190,10 +185,7 @@ class RealStage implements Stage {
     this.#spaces.add(space)
     this.#spaces.plug(space, 'wan', SHARED)
     this.#spaces.inside(space, `ip addr add ${address}/8 dev wan && sysctl -qw net.ipv4.ip_forward=1`)
-    this.#spaces.inside(
-      name,
-      `ip link add ${device} type veth peer name lan netns ${this.#spaces.nameOf(space)} && ip link set ${device} up`,
-    )
+    this.#spaces.inside(name, `ip link add ${device} type veth peer name lan netns ${this.#spaces.nameOf(space)} && ip link set ${device} up`)
     this.#spaces.inside(space, `ip addr add ${gatewayOf(inner)}/16 dev lan && ip link set lan up`)
     this.#spaces.rules(space, [
       'add table ip nat',
@@ -211,9 +203,7 @@ class RealStage implements Stage {
     const inner = textOf(addresses[0] ?? '')
     this.#spaces.rules(`${name}-router`, [
       'flush chain ip nat pre',
-      ...Object.entries(router.ports).map(
-        ([outer, port]) => `add rule ip nat pre iifname wan udp dport ${outer} dnat to ${inner}:${port}`,
-      ),
+      ...Object.entries(router.ports).map(([outer, port]) => `add rule ip nat pre iifname wan udp dport ${outer} dnat to ${inner}:${port}`),
     ])
   }
 
@@ -222,20 +212,13 @@ class RealStage implements Stage {
     const { addresses, devices, router } = this.#host(name)
     for (const [network, device] of devices) {
       const wanted = addresses.filter((one) => networkOf(one) === network).map(textOf)
-      const length = (address: string): number =>
-        isIPv6(address) ? 64 : network !== SHARED ? 24 : router === undefined ? 8 : 16
+      const length = (address: string): number => (isIPv6(address) ? 64 : network !== SHARED ? 24 : router === undefined ? 8 : 16)
       const added = wanted.filter((address) => !device.set.includes(address))
       const removed = device.set.filter((address) => !wanted.includes(address))
-      for (const address of added)
-        this.#spaces.inside(
-          name,
-          `ip addr add ${address}/${length(address)} dev ${device.name}${isIPv6(address) ? ' nodad' : ''}`,
-        )
-      for (const address of removed)
-        this.#spaces.inside(name, `ip addr del ${address}/${length(address)} dev ${device.name}`)
+      for (const address of added) this.#spaces.inside(name, `ip addr add ${address}/${length(address)} dev ${device.name}${isIPv6(address) ? ' nodad' : ''}`)
+      for (const address of removed) this.#spaces.inside(name, `ip addr del ${address}/${length(address)} dev ${device.name}`)
       device.set = wanted
-      if (router !== undefined && network === SHARED)
-        this.#spaces.inside(name, `ip route replace default via ${gatewayOf(wanted[0] ?? '')}`)
+      if (router !== undefined && network === SHARED) this.#spaces.inside(name, `ip route replace default via ${gatewayOf(wanted[0] ?? '')}`)
     }
   }
 
@@ -262,11 +245,7 @@ class RealStage implements Stage {
 
   /** Adds a rule about what arrives at a host. */
   #filter(name: string, rule: string): void {
-    this.#spaces.rules(name, [
-      'add table inet faults',
-      'add chain inet faults in { type filter hook input priority 0; }',
-      `add rule inet faults in ${rule}`,
-    ])
+    this.#spaces.rules(name, ['add table inet faults', 'add chain inet faults in { type filter hook input priority 0; }', `add rule inet faults in ${rule}`])
   }
 }
 

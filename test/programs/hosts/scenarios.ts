@@ -19,26 +19,16 @@ const FEW = ['m0', 'm1', 'm2', 'm3']
 
 /** The list that all must have; `moved` are the members that are not at their first address. */
 function listOf(hosts: readonly string[], moved: Readonly<Record<string, string>> = {}): string {
-  return hosts
-    .map((host) => `${host}@${moved[host] ?? `10.0.0.${1 + Number(host.slice(1))}`}:7390`)
-    .sort()
-    .join(' ')
+  return hosts.map((host) => `${host}@${moved[host] ?? `10.0.0.${1 + Number(host.slice(1))}`}:7390`).sort().join(' ')
 }
 
-async function allList(
-  stage: Stage,
-  hosts: readonly string[],
-  withinMs: number,
-  moved?: Readonly<Record<string, string>>,
-): Promise<void> {
+async function allList(stage: Stage, hosts: readonly string[], withinMs: number, moved?: Readonly<Record<string, string>>): Promise<void> {
   const whole = listOf(hosts, moved)
   await until(stage, hosts, () => hosts.every((host) => stage.list(host).join(' ') === whole), withinMs)
 }
 
 function nobodyLeft(stage: Stage, hosts: readonly string[]): void {
-  const left = hosts.flatMap((host) =>
-    hosts.filter((other) => stage.count(host, 'leave', other) > 0).map((other) => `${host} lost ${other}`),
-  )
+  const left = hosts.flatMap((host) => hosts.filter((other) => stage.count(host, 'leave', other) > 0).map((other) => `${host} lost ${other}`))
   demand(left.length === 0, left.join(', '))
 }
 
@@ -62,10 +52,7 @@ function containerRestart(role: string, seed: string): HostsScenario {
       stage.restart('m3')
       await allList(stage, hosts, 20_000, published)
       await stage.run(5000)
-      demand(
-        others.every((host) => stage.count(host, 'leave', 'm3') === 1),
-        'm3 was removed again',
-      )
+      demand(others.every((host) => stage.count(host, 'leave', 'm3') === 1), 'm3 was removed again')
     },
   }
 }
@@ -92,10 +79,7 @@ export const SCENARIOS: readonly HostsScenario[] = [
     async story(stage) {
       await stage.run(40_000)
       const joins = FEW.slice(0, 3).map((host) => stage.count(host, 'join', 'm3'))
-      demand(
-        joins.every((count) => count <= 1),
-        `m3 joined ${joins.join(', ')} times`,
-      )
+      demand(joins.every((count) => count <= 1), `m3 joined ${joins.join(', ')} times`)
       demand(stage.warnings('m3').length > 0, 'm3 was not warned')
     },
   },
@@ -173,10 +157,7 @@ export const SCENARIOS: readonly HostsScenario[] = [
       await allList(stage, ['m2', 'm3'], 15_000, { m3: '10.0.0.2' })
       await stage.run(15_000)
       demand(stage.list('m0').join(' ') === listOf(['m0']), `m0 lists ${stage.list('m0').join(' ')}`)
-      demand(
-        stage.list('m2').join(' ') === listOf(['m2', 'm3'], { m3: '10.0.0.2' }),
-        `m2 lists ${stage.list('m2').join(' ')}`,
-      )
+      demand(stage.list('m2').join(' ') === listOf(['m2', 'm3'], { m3: '10.0.0.2' }), `m2 lists ${stage.list('m2').join(' ')}`)
     },
   },
   {
@@ -264,9 +245,6 @@ export function hostsOf({ members }: HostsScenario): readonly string[] {
 
 /** The options of a member: those of the scenario, on top of its name and the seeds. */
 export function optionsOf(scenario: HostsScenario, host: string): ReturnType<OptionsOf> {
-  const seeds = hostsOf(scenario)
-    .slice(0, 3)
-    .filter((seed) => seed !== host)
-    .map((seed) => `10.0.0.${1 + Number(seed.slice(1))}`)
+  const seeds = hostsOf(scenario).slice(0, 3).filter((seed) => seed !== host).map((seed) => `10.0.0.${1 + Number(seed.slice(1))}`)
   return { name: host, seeds, ...scenario.options?.(host) }
 }

@@ -6,9 +6,7 @@
 import type { Simulation } from '../../../sim/index.ts'
 import type { ClusterOptions } from '../../../src/index.ts'
 
-export type Faults = Pick<Simulation, 'addresses' | 'translate' | 'disconnect' | 'cut' | 'network' | 'crash'> & {
-  restart(name: string): void
-}
+export type Faults = Pick<Simulation, 'addresses' | 'translate' | 'disconnect' | 'cut' | 'network' | 'crash'> & { restart(name: string): void }
 
 export type OptionsOf = (host: string) => Partial<ClusterOptions<unknown>>
 
@@ -24,20 +22,9 @@ export interface Stage extends Faults {
 }
 
 /** Resolves once the test holds; rejects, with what the hosts see, if it does not in time. */
-export async function until(
-  stage: Stage,
-  hosts: readonly string[],
-  test: () => boolean,
-  withinMs: number,
-): Promise<void> {
+export async function until(stage: Stage, hosts: readonly string[], test: () => boolean, withinMs: number): Promise<void> {
   for (let ms = 0; !test(); ms += STEP_MS) {
-    if (ms >= withinMs)
-      throw new Error(
-        `not within ${withinMs} ms:\n${hosts
-          .slice(0, SHOWN)
-          .map((host) => `  ${host} lists ${stage.list(host).join(' ')}`)
-          .join('\n')}`,
-      )
+    if (ms >= withinMs) throw new Error(`not within ${withinMs} ms:\n${hosts.slice(0, SHOWN).map((host) => `  ${host} lists ${stage.list(host).join(' ')}`).join('\n')}`)
     await stage.run(STEP_MS)
   }
 }

@@ -7,12 +7,7 @@ import type { Stage } from './stage.ts'
 export async function playVirtually(scenario: HostsScenario): Promise<void> {
   const hosts = hostsOf(scenario)
   // Members at an address that does not work break the checkers' rules; here the scenario itself says what must be.
-  await using sim = new Simulation({
-    seed: 1,
-    members: hosts,
-    checks: false,
-    options: (host) => optionsOf(scenario, host),
-  })
+  await using sim = new Simulation({ seed: 1, members: hosts, checks: false, options: (host) => optionsOf(scenario, host) })
   scenario.layout?.(sim)
   await scenario.story(virtualStage(sim, hosts), hosts)
 }
@@ -22,8 +17,7 @@ function virtualStage(sim: Simulation, hosts: readonly string[]): Stage {
   const events: string[] = []
   /** Key: host. */
   const warnings = new Map(hosts.map((host): [string, string[]] => [host, []]))
-  const listen = (host: string): void =>
-    void sim.cluster(host).on('warning', ({ message }) => warnings.get(host)?.push(message))
+  const listen = (host: string): void => void sim.cluster(host).on('warning', ({ message }) => warnings.get(host)?.push(message))
   sim.on('join', (observer, { name }) => events.push(`${observer} join ${name}`))
   sim.on('leave', (observer, { name }) => events.push(`${observer} leave ${name}`))
   for (const host of hosts) listen(host)
@@ -39,12 +33,7 @@ function virtualStage(sim: Simulation, hosts: readonly string[]): Stage {
       listen(name)
     },
     run: (forMs) => sim.run(forMs),
-    list: (host) =>
-      sim
-        .cluster(host)
-        .members()
-        .map(({ name, address }) => `${name}@${address}`)
-        .sort(),
+    list: (host) => sim.cluster(host).members().map(({ name, address }) => `${name}@${address}`).sort(),
     count: (host, event, about) => events.filter((told) => told === `${host} ${event} ${about}`).length,
     warnings: (host) => warnings.get(host) ?? [],
   }

@@ -14,19 +14,12 @@ describe('W5 The wall clock', () => {
   }
 
   it('shows an absence when it leaps ahead of the monotonic one by half an hour', () => {
-    expect(watching([0, 5000], [1000, 6000], [2000, 6999 + ABSENCE_MS], [3000, 8000 + 2 * ABSENCE_MS])).toEqual([
-      false,
-      false,
-      false,
-      true,
-    ])
+    expect(watching([0, 5000], [1000, 6000], [2000, 6999 + ABSENCE_MS], [3000, 8000 + 2 * ABSENCE_MS])).toEqual([false, false, false, true])
   })
 
   it('shows none when it goes back, when it gains little by little, or when both advance', () => {
     expect(watching([0, ABSENCE_MS], [1000, 0])).toEqual([false, false])
-    expect(
-      watching(...Array.from({ length: 100 }, (_, step) => [1000 * step, 100_000 * step] as const)).includes(true),
-    ).toBe(false)
+    expect(watching(...Array.from({ length: 100 }, (_, step) => [1000 * step, 100_000 * step] as const)).includes(true)).toBe(false)
     expect(watching([0, 0], [2 * ABSENCE_MS, 2 * ABSENCE_MS])).toEqual([false, false])
   })
 })
@@ -43,11 +36,7 @@ describe('A member that was away for half an hour', () => {
     const world = new World()
     const seed = world.start('seed', { settings: FULL })
     const options = { settings: FULL, seeds: [seed.address] }
-    const [sleeper, goer, loser] = [
-      world.start('sleeper', options),
-      world.start('goer', options),
-      world.start('loser', options),
-    ]
+    const [sleeper, goer, loser] = [world.start('sleeper', options), world.start('goer', options), world.start('loser', options)]
     world.run(5000)
     sleeper.paused = true
     goer.input((engine) => engine.leave(1000, at(world.nowMs)))
@@ -98,8 +87,7 @@ describe('W5 A member whose wall clock leaps', () => {
     return member
   }
 
-  const ask = (member: Member): void =>
-    member.hear(packet(claim('z'), { kind: 'hello', nonce: nonce(7), purpose: 'join' }))
+  const ask = (member: Member): void => member.hear(packet(claim('z'), { kind: 'hello', nonce: nonce(7), purpose: 'join' }))
 
   it('asks some members for the whole list', () => {
     const member = leapt()

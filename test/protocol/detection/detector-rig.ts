@@ -15,9 +15,7 @@ export interface Rig extends Tables {
 }
 
 /** A detector whose first round is at 0, if nothing else is drawn. */
-export function rig(
-  options: { readonly peers?: readonly string[]; readonly timing?: Random; readonly settings?: Settings } = {},
-): Rig {
+export function rig(options: { readonly peers?: readonly string[]; readonly timing?: Random; readonly settings?: Settings } = {}): Rig {
   const { peers = ['b', 'c', 'd', 'e', 'f'], timing = drawing(0), settings = LAN } = options
   const table = tables({ settings })
   table.know(...peers)
@@ -36,10 +34,6 @@ export function askOne(table: Rig): Ping {
   return (ping as { readonly message: Ping }).message
 }
 
-export function answer(
-  { detector }: Rig,
-  ping: { readonly sequence: Sequence; readonly target: string },
-  life = 1,
-): boolean {
+export function answer({ detector }: Rig, ping: { readonly sequence: Sequence; readonly target: string }, life = 1): boolean {
   return detector.results.onAck(ping.sequence, claim(ping.target, { life }), undefined, at(0))
 }

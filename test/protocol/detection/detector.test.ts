@@ -4,20 +4,7 @@ import { KNOWN_AFTER } from '../../../src/protocol/members/rules.ts'
 import type { Entry } from '../../../src/protocol/members/table.ts'
 import type { Transmit } from '../../../src/protocol/outbox.ts'
 import { addressText, type Incarnation, type Sequence } from '../../../src/protocol/types.ts'
-import {
-  addressOf,
-  at,
-  claim,
-  drawing,
-  instance,
-  LAN,
-  ofKind,
-  readUpdates,
-  STRANGE,
-  type TransmitOf,
-  update,
-  words,
-} from '../support.ts'
+import { addressOf, at, claim, drawing, instance, LAN, ofKind, readUpdates, STRANGE, type TransmitOf, update, words } from '../support.ts'
 import { answer, askOne, type Ping, type Rig, rig } from './detector-rig.ts'
 
 function said({ packet }: Transmit): readonly string[] {
@@ -85,9 +72,7 @@ describe('A probe that is not answered', () => {
     expect(table.sent()).toEqual([])
     table.detector.duties(at(500))
     const sent = table.sent()
-    expect(ofKind(sent, 'ping')).toMatchObject([
-      { to: addressOf(asked.target), message: { ...asked, sequence: retryOf(asked.sequence), digest: { count: 6 } } },
-    ])
+    expect(ofKind(sent, 'ping')).toMatchObject([{ to: addressOf(asked.target), message: { ...asked, sequence: retryOf(asked.sequence), digest: { count: 6 } } }])
     const helpers = ofKind(sent, 'ping-req')
     expect(new Set(helpers.map(({ to }) => addressText(to))).size).toBe(3)
     for (const { to, message } of helpers) {
@@ -165,11 +150,7 @@ describe('A probe that is not answered', () => {
   })
 
   it('S1 changes nothing about one that is suspected already, has gone or is another by now', () => {
-    for (const meanwhile of [
-      update('b', { state: 'suspect' }),
-      update('b', { state: 'left' }),
-      update('b', { life: 2 }),
-    ]) {
+    for (const meanwhile of [update('b', { state: 'suspect' }), update('b', { state: 'left' }), update('b', { life: 2 })]) {
       const table = rig({ peers: ['b'] })
       askOne(table)
       table.memberRules.take(meanwhile, at(700), false)
@@ -251,9 +232,7 @@ describe('C6 A doubt that others raise', () => {
     declare(table, names)
     const asked: { readonly name: string; readonly atMs: number }[] = []
     for (let nowMs = 0; nowMs <= 16_000; nowMs += 100) {
-      for (const {
-        message: { target },
-      } of table.pings(nowMs)) {
+      for (const { message: { target } } of table.pings(nowMs)) {
         if (!asked.some(({ name }) => name === target)) asked.push({ name: target, atMs: nowMs })
       }
       table.detector.results.onDeadlines(at(nowMs - 1), at(nowMs))
@@ -321,10 +300,7 @@ describe('N3 A process with this member’s name', () => {
     const asked = meet(table)
     expect(table.detector.results.onAck(asked.sequence, claim('a', { life: 0xa }), undefined, at(0))).toBe(false)
     expect(table.detector.results.onAck(asked.sequence, holder, undefined, at(0))).toBe(true)
-    expect(table.outbox.takeEvents()).toEqual([
-      { type: 'namesake', claim: holder },
-      { type: 'conflict', holder: { name: 'a', address: STRANGE } },
-    ])
+    expect(table.outbox.takeEvents()).toEqual([{ type: 'namesake', claim: holder }, { type: 'conflict', holder: { name: 'a', address: STRANGE } }])
     // Nothing settles the name for this member any more.
     expect(table.detector.conflict.isOpen).toBe(true)
     table.detector.results.onDeadlines(at(5000), at(5000))
@@ -332,11 +308,7 @@ describe('N3 A process with this member’s name', () => {
   })
 
   it.each([
-    [
-      'N5 does not end a member that others know: a younger one loses the name again',
-      { ...holder, first: undefined },
-      ['self alive 1009'],
-    ],
+    ['N5 does not end a member that others know: a younger one loses the name again', { ...holder, first: undefined }, ['self alive 1009']],
     ['N5 does not end a member that others know: an older one has the name while it is there', holder, []],
   ] as const)('%s', (_, namesake, said) => {
     const table = rig({ timing: drawing(0xffff_ffff) })
@@ -344,9 +316,7 @@ describe('N3 A process with this member’s name', () => {
     const known = at(KNOWN_AFTER * LAN.probeIntervalMs)
     table.detector.conflict.onClaim(namesake, known)
     const [ping] = ofKind(table.sent(), 'ping')
-    expect(table.detector.results.onAck((ping as { message: Ping }).message.sequence, namesake, undefined, known)).toBe(
-      true,
-    )
+    expect(table.detector.results.onAck((ping as { message: Ping }).message.sequence, namesake, undefined, known)).toBe(true)
     expect([table.told(), table.detector.conflict.isOpen]).toEqual([['namesake a', ...said], false])
   })
 
@@ -356,9 +326,7 @@ describe('N3 A process with this member’s name', () => {
     table.detector.duties(at(500))
     const sent = table.sent()
     expect(ofKind(sent, 'ping').map(({ to }) => to)).toEqual([STRANGE])
-    expect(ofKind(sent, 'ping-req').map(({ message }) => [message.target, message.address])).toEqual(
-      Array(3).fill(['a', STRANGE]),
-    )
+    expect(ofKind(sent, 'ping-req').map(({ message }) => [message.target, message.address])).toEqual(Array(3).fill(['a', STRANGE]))
   })
 
   it('is overruled if it is silent: that is no failed probe of a member', () => {

@@ -22,8 +22,7 @@ function table({ size, failed, left = 0 }: Numbers): MemberTable {
     entry.shown = claim(`f${number}`)
     members.setVerdict(entry, 'gone')
   }
-  for (let number = 0; number < left; number++)
-    members.setVerdict(members.hold(update(`l${number}`, { state: 'left' }), at(0)), 'gone')
+  for (let number = 0; number < left; number++) members.setVerdict(members.hold(update(`l${number}`, { state: 'left' }), at(0)), 'gone')
   return members
 }
 
@@ -32,15 +31,12 @@ describe('H2 Of the gone', () => {
     { size: 10, failed: 1, chance: (1 + 1 / 300) / 10 },
     { size: 40, failed: 300, chance: 2 / 40 },
     { size: 4, failed: 600, chance: 3 / 4 },
-  ])(
-    'one is asked with a chance of $chance a round, among $size members and $failed gone',
-    ({ chance, ...numbers }) => {
-      const [members, random, draws] = [table(numbers), seeded(3), 20_000]
-      let asked = 0
-      for (let round = 0; round < draws; round++) if (goneToAsk(members, random, at(0)) !== undefined) asked++
-      expect(Math.abs(asked - draws * chance)).toBeLessThan(4 * Math.sqrt(draws * chance * (1 - chance)))
-    },
-  )
+  ])('one is asked with a chance of $chance a round, among $size members and $failed gone', ({ chance, ...numbers }) => {
+    const [members, random, draws] = [table(numbers), seeded(3), 20_000]
+    let asked = 0
+    for (let round = 0; round < draws; round++) if (goneToAsk(members, random, at(0)) !== undefined) asked++
+    expect(Math.abs(asked - draws * chance)).toBeLessThan(4 * Math.sqrt(draws * chance * (1 - chance)))
+  })
 
   it('one is asked in every round where the gone are the many', () => {
     const [members, random] = [table({ size: 2, failed: 300 }), seeded(3)]
@@ -55,16 +51,14 @@ describe('H2 Of the gone', () => {
       counts.set(name, (counts.get(name) ?? 0) + 1)
     }
     expect([...counts.keys()].sort()).toEqual(['f0', 'f1', 'f2', 'f3', 'f4'])
-    for (const count of counts.values())
-      expect(Math.abs(count - draws / 5)).toBeLessThan(4 * Math.sqrt(draws * 0.2 * 0.8))
+    for (const count of counts.values()) expect(Math.abs(count - draws / 5)).toBeLessThan(4 * Math.sqrt(draws * 0.2 * 0.8))
   })
 
   it('one that left is told so again after 10 s, and each time after twice as long', () => {
     const members = table({ size: 3, failed: 0, left: 1 })
     members.get('l0')!.shown = claim('l0')
     const told: number[] = []
-    for (let second = 0; second < 200; second++)
-      if (leftToTell(members, seeded(second), 5, at(1000 * second)) !== undefined) told.push(second)
+    for (let second = 0; second < 200; second++) if (leftToTell(members, seeded(second), 5, at(1000 * second)) !== undefined) told.push(second)
     expect(told).toEqual([10, 20, 40, 80, 160])
   })
 
@@ -92,8 +86,7 @@ describe('H2 Of the gone', () => {
     expect([asked(undefined), asked(addressOf('f0'))]).toEqual([10_000, 14])
   })
 
-  it('none is asked where nobody is gone', () =>
-    expect(goneToAsk(table({ size: 1, failed: 0 }), drawing(0), at(0))).toBeUndefined())
+  it('none is asked where nobody is gone', () => expect(goneToAsk(table({ size: 1, failed: 0 }), drawing(0), at(0))).toBeUndefined())
 })
 
 /** Nobody is greeted again within these tests: seeds heal nothing here. */
@@ -128,12 +121,7 @@ describe('H2 Two that hold each other as failed', () => {
     world.run(60_000)
     const before = world.sent.length
     world.run(10_000)
-    expect(
-      world.sent
-        .slice(before)
-        .map(({ packet: { message } }) => message.kind)
-        .filter((kind) => kind !== 'ping' && kind !== 'ack'),
-    ).toEqual([])
+    expect(world.sent.slice(before).map(({ packet: { message } }) => message.kind).filter((kind) => kind !== 'ping' && kind !== 'ack')).toEqual([])
     expect(world.sent.length - before).toBeLessThanOrEqual(44)
   })
 

@@ -14,16 +14,7 @@ function health(points = 0, changes: Partial<Rules> = {}): LocalHealth {
 }
 
 const nothing = (): void => {}
-const DEAF: StateWatch = {
-  claimed: nothing,
-  filled: nothing,
-  judged: nothing,
-  heard: nothing,
-  forgotten: nothing,
-  said: nothing,
-  told: nothing,
-  localHealthChanged: nothing,
-}
+const DEAF: StateWatch = { claimed: nothing, filled: nothing, judged: nothing, heard: nothing, forgotten: nothing, said: nothing, told: nothing, localHealthChanged: nothing }
 
 interface Row {
   readonly what: string
@@ -88,17 +79,15 @@ describe('Local health', () => {
   })
 
   it('L1 is the sum of answers and failures, cut off at 0 and at the maximum after each step', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 0, max: 12 }), fc.array(fc.nat(1)), (localHealthMax, steps) => {
-        const one = health(0, { localHealthMax })
-        let expected = 0
-        for (const row of steps.map((step) => ROWS[step] as Row)) {
-          row.happens(one)
-          expected = Math.min(localHealthMax, Math.max(0, expected + row.points))
-          expect(one.score).toBe(expected)
-        }
-      }),
-    )
+    fc.assert(fc.property(fc.integer({ min: 0, max: 12 }), fc.array(fc.nat(1)), (localHealthMax, steps) => {
+      const one = health(0, { localHealthMax })
+      let expected = 0
+      for (const row of steps.map((step) => ROWS[step] as Row)) {
+        row.happens(one)
+        expected = Math.min(localHealthMax, Math.max(0, expected + row.points))
+        expect(one.score).toBe(expected)
+      }
+    }))
   })
 
   it('L1 is always perfect where its maximum is 0', () => {
@@ -109,10 +98,7 @@ describe('Local health', () => {
 
   it('L2 of 2 makes the timeout and the interval of a probe three times as long', () => {
     const timing = new ProbeTiming({ ...tables({ settings: FULL }), health: health(2) })
-    expect(timing.of(PROBE_POLICIES.round, undefined, at(100))).toMatchObject({
-      overdueMs: 3 * 500,
-      lengthMs: 3 * 1000,
-    })
+    expect(timing.of(PROBE_POLICIES.round, undefined, at(100))).toMatchObject({ overdueMs: 3 * 500, lengthMs: 3 * 1000 })
   })
 })
 
@@ -125,13 +111,7 @@ describe('L1 A member that is spoken of', () => {
 
   it('finds nothing wrong with itself when another life of its name ended', () => {
     const table = tables({ settings: FULL })
-    expect(
-      table.memberRules.take(
-        { claim: claim('a', { life: 0xb, incarnation: 9, state: 'failed' }), accuser: undefined, refused: false },
-        at(10),
-        true,
-      ),
-    ).toBe('refuted')
+    expect(table.memberRules.take({ claim: claim('a', { life: 0xb, incarnation: 9, state: 'failed' }), accuser: undefined, refused: false }, at(10), true)).toBe('refuted')
     expect(table.health.score).toBe(0)
   })
 })

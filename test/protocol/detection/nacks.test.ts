@@ -3,20 +3,7 @@ import { Detector } from '../../../src/protocol/detection/detector.ts'
 import type { Rules, Settings } from '../../../src/protocol/settings/settings.ts'
 import type { Sequence } from '../../../src/protocol/types.ts'
 import { Member } from '../member.ts'
-import {
-  addressOf,
-  at,
-  claim,
-  drawing,
-  FULL,
-  instance,
-  ofKind,
-  packet,
-  seeded,
-  sequence,
-  type Tables,
-  tables,
-} from '../support.ts'
+import { addressOf, at, claim, drawing, FULL, instance, ofKind, packet, seeded, sequence, type Tables, tables } from '../support.ts'
 
 const SILENT: Settings = { ...FULL, rules: { ...FULL.rules, nacks: false } }
 
@@ -24,13 +11,7 @@ describe('P6 A helper', () => {
   function helping(settings: Settings, answers: boolean): Member {
     const member = new Member(settings, 'b', 'c')
     if (!answers) member.answering.delete('c')
-    const request = {
-      kind: 'ping-req',
-      sequence: sequence(70),
-      target: 'c',
-      targetInstance: instance(1),
-      address: addressOf('c'),
-    } as const
+    const request = { kind: 'ping-req', sequence: sequence(70), target: 'c', targetInstance: instance(1), address: addressOf('c') } as const
     member.hear(packet(claim('b'), request))
     member.run(2000)
     return member
@@ -72,11 +53,7 @@ function asking(changes: Partial<Rules> = {}): Asking {
 }
 
 describe('L1 The asker', () => {
-  it.each([
-    [0, 1],
-    [1, 0],
-    [3, 0],
-  ])('with %i nacks of three finds itself %i points worse', (nacks, score) => {
+  it.each([[0, 1], [1, 0], [3, 0]])('with %i nacks of three finds itself %i points worse', (nacks, score) => {
     const { detector, asked, health } = asking()
     for (let count = 0; count < nacks; count++) expect(detector.results.onNack(asked, at(600))).toBe(true)
     detector.results.onDeadlines(at(1000), at(1000))

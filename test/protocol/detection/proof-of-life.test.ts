@@ -10,9 +10,7 @@ const AT_VICTIM: Address = { host: '198.51.100.9', port: 7390 }
 
 /** Bytes sent to an address. */
 function bytesTo(member: Member, { host }: Address): number {
-  return member.sent
-    .filter(({ to }) => to.host === host)
-    .reduce((sum, said) => sum + CODEC.encode(said.packet).length, 0)
+  return member.sent.filter(({ to }) => to.host === host).reduce((sum, said) => sum + CODEC.encode(said.packet).length, 0)
 }
 
 describe('V1 A life that speaks for itself', () => {
@@ -150,10 +148,7 @@ describe('V6 One that is gone, and does not answer,', () => {
 
   it.each<[string, (a: Member) => void]>([
     ['it failed long before that member', (a) => a.run(60_000)],
-    [
-      'it left, whatever was said of it since',
-      (a) => a.gossip('b', update('d', { state: 'left' }), update('d', { incarnation: 8, state: 'failed' })),
-    ],
+    ['it left, whatever was said of it since', (a) => a.gossip('b', update('d', { state: 'left' }), update('d', { incarnation: 8, state: 'failed' }))],
   ])('is not back if %s', (_, between) => {
     const a = healing(between)
     a.gossip('c', BACK)
@@ -169,11 +164,7 @@ describe('V6 One that is gone, and does not answer,', () => {
 
 describe('V3 A stranger that makes up lives', () => {
   const madeUp = (from: number, count: number): Packet =>
-    packet(
-      claim('z'),
-      GOSSIP,
-      ...Array.from({ length: count }, (_, index) => update(`x${from + index}`, { address: AT_VICTIM })),
-    )
+    packet(claim('z'), GOSSIP, ...Array.from({ length: count }, (_, index) => update(`x${from + index}`, { address: AT_VICTIM })))
 
   it('makes members send no more than it sent itself, however long it goes on', () => {
     const a = new Member(LAN, 'b')
@@ -215,8 +206,7 @@ describe('A1 Copies from a fresh port', () => {
     a.gossip('n', update('n'))
     a.gossip('b', update('o'))
     a.run(5000)
-    const pingsTo = (name) =>
-      a.sent.map(({ packet }) => packet).filter(({ message }) => message.kind === 'ping' && message.target === name)
+    const pingsTo = (name) => a.sent.map(({ packet }) => packet).filter(({ message }) => message.kind === 'ping' && message.target === name)
     expect(['b', 'n', 'o'].map((name) => [...new Set(pingsTo(name).map(mayCopy))])).toEqual([[true], [false], [false]])
   })
 })

@@ -15,18 +15,9 @@ function member(rules: Partial<Settings['rules']> = {}): Member {
   return new Member({ ...SETTINGS, rules: { ...SETTINGS.rules, ...rules } }, ...PEERS)
 }
 
-function connectedPings(
-  of: Member,
-): readonly { readonly atMs: number; readonly target: string; readonly sequence: Sequence }[] {
-  return of.sent
-    .filter(({ connectedPing }) => connectedPing !== undefined)
-    .flatMap((said) =>
-      ofKind([said as Transmit], 'ping').map(({ message, connectedPing }) => ({
-        atMs: said.atMs,
-        target: message.target,
-        sequence: connectedPing as Sequence,
-      })),
-    )
+function connectedPings(of: Member): readonly { readonly atMs: number; readonly target: string; readonly sequence: Sequence }[] {
+  return of.sent.filter(({ connectedPing }) => connectedPing !== undefined).flatMap((said) =>
+    ofKind([said as Transmit], 'ping').map(({ message, connectedPing }) => ({ atMs: said.atMs, target: message.target, sequence: connectedPing as Sequence })))
 }
 
 /** Runs until `c` is sent a connected ping; the address refuses as often as is said. Gives when each came. */
@@ -48,10 +39,7 @@ function accusation(accuser: string, refused: boolean): Update {
 }
 
 function toldOf(of: Member, name: string): readonly string[] {
-  return of
-    .spoken()
-    .filter(({ claim: each }) => each.name === name)
-    .map(({ claim: each, accuser, refused }) => `${words(each)} by ${accuser}${refused ? ', refused' : ''}`)
+  return of.spoken().filter(({ claim: each }) => each.name === name).map(({ claim: each, accuser, refused }) => `${words(each)} by ${accuser}${refused ? ', refused' : ''}`)
 }
 
 describe('S8 A probe that is overdue', () => {
@@ -60,10 +48,7 @@ describe('S8 A probe that is overdue', () => {
     // By then it is known how quickly each of them answers.
     of.run(9000)
     const [first = 0, second = 0] = refusing(of, 2)
-    const asked = of
-      .pingsTo('c')
-      .filter(({ atMs }) => atMs < first)
-      .at(-1)
+    const asked = of.pingsTo('c').filter(({ atMs }) => atMs < first).at(-1)
     expect([first - (asked?.atMs ?? 0), second - first].map(Math.round)).toEqual([100, 200])
   })
 
@@ -149,10 +134,7 @@ describe('S8 "Not me"', () => {
     const of = asking()
     deny(of, STRANGE)
     of.run(1500)
-    expect([toldOf(of, 'c').includes('c suspect 1 by a, refused'), of.engine.counters.ignored.unexpected > 0]).toEqual([
-      false,
-      true,
-    ])
+    expect([toldOf(of, 'c').includes('c suspect 1 by a, refused'), of.engine.counters.ignored.unexpected > 0]).toEqual([false, true])
   })
 })
 
@@ -171,8 +153,7 @@ describe('L1 A probe that failed', () => {
     return worst
   }
 
-  const refuses = (of: Member): void =>
-    of.input((engine, now) => engine.refused(connectedPings(of).at(-1)?.sequence ?? sequence(0), now))
+  const refuses = (of: Member): void => of.input((engine, now) => engine.refused(connectedPings(of).at(-1)?.sequence ?? sequence(0), now))
 
   it('while nobody answers anything counts against the health of the member that asked', () => {
     expect(healthAfter((of) => of.answering.clear())).toBeGreaterThan(0)
@@ -185,10 +166,7 @@ describe('L1 A probe that failed', () => {
       refuses(of)
     }
     const denies = (of: Member): void => {
-      of.hear(
-        packet(claim('c', { life: 2 }), { kind: 'not-me', sequence: connectedPings(of)[0]?.sequence ?? sequence(0) }),
-        addressOf('c'),
-      )
+      of.hear(packet(claim('c', { life: 2 }), { kind: 'not-me', sequence: connectedPings(of)[0]?.sequence ?? sequence(0) }), addressOf('c'))
     }
     expect([healthAfter(refusesTwice), healthAfter(denies)]).toEqual([0, 0])
   })
@@ -263,10 +241,7 @@ describe('N3 A namesake', () => {
   it('that says it is another is gone as well', () => {
     const of = member()
     of.hear(packet(claim('b'), GOSSIP, update('a', { life: 0xb, incarnation: 9, address: STRANGE })))
-    of.hear(
-      packet(claim('a', { life: 0xc }), { kind: 'not-me', sequence: connectedPings(of)[0]?.sequence ?? sequence(0) }),
-      STRANGE,
-    )
+    of.hear(packet(claim('a', { life: 0xc }), { kind: 'not-me', sequence: connectedPings(of)[0]?.sequence ?? sequence(0) }), STRANGE)
     expect(of.engine.self.incarnation).toBe(1009)
   })
 })

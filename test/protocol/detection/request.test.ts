@@ -114,9 +114,7 @@ describe('P7 A member that the service asks for', () => {
   it('is another, and on the list', () => {
     const of = new Member(SETTINGS, ...PEERS)
     of.gossip('b', update('b', { state: 'left' }))
-    of.input((engine, now) =>
-      expect(['a', 'b', 'nobody'].map((name) => engine.probe(name, now))).toEqual([false, false, false]),
-    )
+    of.input((engine, now) => expect(['a', 'b', 'nobody'].map((name) => engine.probe(name, now))).toEqual([false, false, false]))
     of.input((engine, now) => {
       engine.leave(1000, now)
       expect(engine.probe('c', now)).toBe(false)

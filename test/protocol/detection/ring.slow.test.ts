@@ -47,9 +47,7 @@ describe('P8 The ring', () => {
     world.crash(dead)
     const before = world.sent.length
     world.run(2 * FULL.probeIntervalMs + LATE_PING_MS)
-    const asked = world.sent
-      .slice(before)
-      .some(({ from, to }) => sameAddress(from, next.address) && sameAddress(to, dead.address))
+    const asked = world.sent.slice(before).some(({ from, to }) => sameAddress(from, next.address) && sameAddress(to, dead.address))
     expect(asked).toBe(true)
   })
 
@@ -58,11 +56,7 @@ describe('P8 The ring', () => {
     const asks = (names: readonly string[]): boolean => {
       const member = new Member(FULL, ...names)
       member.run(20_000)
-      const expected = new Set(
-        member.sent
-          .filter(({ packet: { message }, connectedPing }) => message.kind === 'ping' && connectedPing !== undefined)
-          .map(({ to }) => to.port),
-      )
+      const expected = new Set(member.sent.filter(({ packet: { message }, connectedPing }) => message.kind === 'ping' && connectedPing !== undefined).map(({ to }) => to.port))
       return expected.size > 0
     }
     // Peers that answer but never ask are missed.
@@ -74,15 +68,7 @@ describe('P8 The ring', () => {
     member.sent.length = 0
     for (let second = 0; second < 20; second++) {
       for (const name of NAMES.slice(1)) {
-        member.hear(
-          packet(claim(name), {
-            kind: 'ping',
-            sequence: sequence(second),
-            target: 'a',
-            targetInstance: member.engine.self.instance,
-            digest: NO_DIGEST,
-          }),
-        )
+        member.hear(packet(claim(name), { kind: 'ping', sequence: sequence(second), target: 'a', targetInstance: member.engine.self.instance, digest: NO_DIGEST }))
       }
       member.run(1000)
     }
@@ -93,10 +79,7 @@ describe('P8 The ring', () => {
 describe('P9 A member whom others do not answer', () => {
   it('asks twice as many in each interval', () => {
     const peers = Array.from({ length: 40 }, (_, index) => `p${index}`)
-    const member = new Member(
-      { ...FULL, rules: { ...FULL.rules, ring: false, localHealthMax: 0, lastQuestion: false } },
-      ...peers,
-    )
+    const member = new Member({ ...FULL, rules: { ...FULL.rules, ring: false, localHealthMax: 0, lastQuestion: false } }, ...peers)
     member.answering.clear()
     member.sent.length = 0
     const asked = new Set<string>()
@@ -117,12 +100,7 @@ describe('P3 A member that only one other reaches', () => {
   it('is suspected once or twice, and then always asked via that one', () => {
     const { world, all } = clusterOf(8)
     const [a, b, ...others] = all as readonly [Process, Process, ...Process[]]
-    world.loses = ({ from, to }) =>
-      others.some(
-        (other) =>
-          (sameAddress(from, a.address) && sameAddress(to, other.address)) ||
-          (sameAddress(to, a.address) && sameAddress(from, other.address)),
-      )
+    world.loses = ({ from, to }) => others.some((other) => (sameAddress(from, a.address) && sameAddress(to, other.address)) || (sameAddress(to, a.address) && sameAddress(from, other.address)))
     world.run(120_000)
     const suspicions = (): number => others.reduce((sum, { engine }) => sum + engine.counters.suspicions, 0)
     const before = suspicions()

@@ -6,10 +6,7 @@ import { Rotation } from '../../../src/protocol/detection/targets.ts'
 import { seeded } from '../support.ts'
 import { NamedRotation } from './named-rotation.ts'
 
-function rotation(
-  seed: number,
-  count: number,
-): { readonly rotation: NamedRotation; readonly names: readonly string[] } {
+function rotation(seed: number, count: number): { readonly rotation: NamedRotation; readonly names: readonly string[] } {
   const names = Array.from({ length: count }, (_, number) => `n${number}`)
   const made = new NamedRotation(seeded(seed))
   for (const name of names) made.add(name)
@@ -56,20 +53,15 @@ describe('P1 The rotation', () => {
     const items = Array.from({ length: 20 }, (_, name) => ({ name, rotationIndex: -1 }))
     made.addAll(items)
     const round = Array.from({ length: 20 }, () => made.next()?.name)
-    expect([made.size, round.toSorted((one = 0, other = 0) => one - other)]).toEqual([
-      20,
-      items.map(({ name }) => name),
-    ])
+    expect([made.size, round.toSorted((one = 0, other = 0) => one - other)]).toEqual([20, items.map(({ name }) => name)])
     expect(round).not.toEqual(items.map(({ name }) => name))
   })
 
   it('asks everybody once a round', () => {
-    fc.assert(
-      fc.property(fc.nat(), fc.integer({ min: 1, max: 30 }), (seed, count) => {
-        const { rotation: full, names } = rotation(seed, count)
-        for (let round = 0; round < 4; round++) expect(take(full, count).sort()).toEqual([...names].sort())
-      }),
-    )
+    fc.assert(fc.property(fc.nat(), fc.integer({ min: 1, max: 30 }), (seed, count) => {
+      const { rotation: full, names } = rotation(seed, count)
+      for (let round = 0; round < 4; round++) expect(take(full, count).sort()).toEqual([...names].sort())
+    }))
   })
 
   it('asks in another order each round', () => {
@@ -142,8 +134,7 @@ describe('P1 The rotation', () => {
     full.add('n0')
     expect(full.size).toBe(11)
     const asked = take(full, 44)
-    for (const name of ['n0', ...names.slice(90)])
-      expect(asked.filter((each) => each === name).length).toBeGreaterThanOrEqual(3)
+    for (const name of ['n0', ...names.slice(90)]) expect(asked.filter((each) => each === name).length).toBeGreaterThanOrEqual(3)
     expect(new Set(asked).size).toBe(11)
   })
 

@@ -17,9 +17,7 @@ const ROWS = [
 ]
 
 describe('W2 A wake-up', () => {
-  it.each([-900, 0, 50, 249.9])('that is %i ms late has no consequences', (lateMs) =>
-    expect(stallConsequences(lateMs, FULL, 64)).toBeUndefined(),
-  )
+  it.each([-900, 0, 50, 249.9])('that is %i ms late has no consequences', (lateMs) => expect(stallConsequences(lateMs, FULL, 64)).toBeUndefined())
 
   it.each(ROWS)('that is $lateMs ms late does what the table says', ({ lateMs, ...row }) => {
     expect(stallConsequences(lateMs, FULL, 64)).toEqual({ moveMs: lateMs, ...row })
@@ -38,10 +36,7 @@ const PEERS = ['b', 'c', 'd', 'e', 'f'] as const
 
 /** Suspicions of 4000 ms; one is heard at 900. */
 function suspecting(changes: Partial<Rules> = {}): Member {
-  const member = new Member(
-    { ...having(LAN, { stallGuard: true, ...changes }), probeIntervalMs: 4000, suspicionFactor: 1 },
-    ...PEERS,
-  )
+  const member = new Member({ ...having(LAN, { stallGuard: true, ...changes }), probeIntervalMs: 4000, suspicionFactor: 1 }, ...PEERS)
   member.gossip('b', update('c', { state: 'suspect' }, 'b'))
   return member
 }
@@ -155,10 +150,7 @@ describe('W2 What is in progress when a member stalls', () => {
     while (!member.log.some(({ words }) => words === 'suspect c')) member.run(1)
     // Five others: a suspicion that nobody confirms lasts 12 s, and the question is a timeout before its end.
     member.run(11_500)
-    const asked = member
-      .pingsTo('c')
-      .filter(({ atMs }) => atMs > member.nowMs - 5)
-      .at(-1)
+    const asked = member.pingsTo('c').filter(({ atMs }) => atMs > member.nowMs - 5).at(-1)
     if (asked === undefined) throw new Error('it was not asked once more')
     member.answering.add('c')
     member.standStill(200)
@@ -180,8 +172,7 @@ describe('W4 The news of a member that was away', () => {
     return member
   }
 
-  it('is its own alone after five seconds: that of others is stale', () =>
-    expect(withNews(5000).engine.queueDepth).toBe(1))
+  it('is its own alone after five seconds: that of others is stale', () => expect(withNews(5000).engine.queueDepth).toBe(1))
   it('is kept after less', () => expect(withNews(4999).engine.queueDepth).toBe(2))
   it('is kept where the guard is off', () => expect(withNews(5000, { stallGuard: false }).engine.queueDepth).toBe(2))
 })
@@ -193,12 +184,7 @@ describe('How late the engine was woken', () => {
       lateness.take(lateMs)
       return [lateness.lastMs, lateness.worstMs, lateness.times]
     }
-    expect([49.9, 50, 700, 3].map(after)).toEqual([
-      [49.9, 49.9, 0],
-      [50, 50, 1],
-      [700, 700, 2],
-      [3, 700, 2],
-    ])
+    expect([49.9, 50, 700, 3].map(after)).toEqual([[49.9, 49.9, 0], [50, 50, 1], [700, 700, 2], [3, 700, 2]])
   })
 
   it('says nothing of inputs that come before the time', () => {

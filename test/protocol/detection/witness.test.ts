@@ -27,12 +27,10 @@ const NAMES = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 12 }), { minLe
 
 describe('S5 The witnesses of a suspicion', () => {
   it('are five, or all but the suspect if there are fewer, by everybody’s own computation', () => {
-    fc.assert(
-      fc.property(NAMES, fc.nat(), fc.nat(0xffff), (names, chosen, incarnation) => {
-        const suspect = names[chosen % names.length] as string
-        expect(witnessesOf(suspect, names, incarnation, 5)).toHaveLength(Math.min(5, names.length - 1))
-      }),
-    )
+    fc.assert(fc.property(NAMES, fc.nat(), fc.nat(0xffff), (names, chosen, incarnation) => {
+      const suspect = names[chosen % names.length] as string
+      expect(witnessesOf(suspect, names, incarnation, 5)).toHaveLength(Math.min(5, names.length - 1))
+    }))
   })
 
   it('do not count the suspect, however low its own hash', () => {
@@ -56,8 +54,7 @@ describe('S5 The witnesses of a suspicion', () => {
   it('are others for another suspect and for another incarnation of it', () => {
     const names = Array.from({ length: 40 }, (_, number) => `m${number}`)
     const views = names.map((name) => [name, viewOf(name, names)] as const)
-    const witnesses = (life: Claim): string =>
-      views.flatMap(([name, view]) => (name !== life.name && isWitness(view, life, 5) ? [name] : [])).join()
+    const witnesses = (life: Claim): string => views.flatMap(([name, view]) => (name !== life.name && isWitness(view, life, 5) ? [name] : [])).join()
     const setsOf = (lives: readonly (readonly [string, number])[]): number =>
       new Set(lives.map(([name, incarnation]) => witnesses(claim(name, { incarnation })))).size
     expect(setsOf(names.map((name) => [name, 1]))).toBeGreaterThan(15)
@@ -65,10 +62,7 @@ describe('S5 The witnesses of a suspicion', () => {
   })
 
   it('are found by a look at a few members, however many there are, as anybody can accuse', () => {
-    const members = viewOf(
-      'a',
-      Array.from({ length: 5000 }, (_, number) => `m${number}`),
-    )
+    const members = viewOf('a', Array.from({ length: 5000 }, (_, number) => `m${number}`))
     isWitness(members, claim('m0'), 5) // puts the list in order, once
     const lookedAt = new Set<string>()
     for (const entry of members.peers) {
@@ -102,9 +96,7 @@ describe('A member that hears of a suspicion', () => {
   it('N7 asks a member that is said to have moved, once, at its new address', () => {
     const member = new Member(FULL, 'b', 'c', 'd')
     member.gossip('b', update('c', { incarnation: 2, address: STRANGE }))
-    expect(member.sent.filter(({ packet: { message } }) => message.kind === 'ping').map(({ to }) => to)).toEqual([
-      STRANGE,
-    ])
+    expect(member.sent.filter(({ packet: { message } }) => message.kind === 'ping').map(({ to }) => to)).toEqual([STRANGE])
     expect(member.storyOf('c')).toEqual(['update c'])
   })
 
@@ -124,24 +116,19 @@ describe('A member that hears of a suspicion', () => {
     const asked = ofKind(member.sent, 'ping').filter(({ message }) => message.target === 'c')
     expect(asked.length).toBeGreaterThanOrEqual(2)
     expect(asked.some(({ connectedPing }) => connectedPing !== undefined)).toBe(true)
-    for (const { packet } of asked)
-      expect(readUpdates(packet.updates).map(({ claim: { name, state } }) => `${name} ${state}`)).toContain('c suspect')
+    for (const { packet } of asked) expect(readUpdates(packet.updates).map(({ claim: { name, state } }) => `${name} ${state}`)).toContain('c suspect')
   })
 
   it('S3 tells both accusers and the other witnesses if it gets no answer either, and nobody else', () => {
     const names = Array.from({ length: 20 }, (_, number) => `p${number}`)
     const suspects = names.filter((name) => isWitness(viewOf('a', ['a', ...names]), claim(name), 5))
     const [suspect] = suspects as [string]
-    const accusers = names
-      .filter((name) => !isWitness(viewOf(name, ['a', ...names]), claim(suspect), 5) && name !== suspect)
-      .slice(0, 2)
+    const accusers = names.filter((name) => !isWitness(viewOf(name, ['a', ...names]), claim(suspect), 5) && name !== suspect).slice(0, 2)
     const member = new Member(FULL, ...names)
     member.answering.delete(suspect)
     for (const accuser of accusers) member.gossip(accuser, update(suspect, { state: 'suspect' }, accuser))
     member.run(2000)
-    const told = member.sent.filter(({ packet }) =>
-      readUpdates(packet.updates).some((said) => said.claim.name === suspect && said.accuser === 'a'),
-    )
+    const told = member.sent.filter(({ packet }) => readUpdates(packet.updates).some((said) => said.claim.name === suspect && said.accuser === 'a'))
     const concerned = [...accusers, ...witnessesOf(suspect, ['a', ...names], 1, 5).filter((name) => name !== 'a')]
     const hearers = new Set(told.map(({ to }) => to.port))
     hearers.delete(addressOf(suspect).port)
@@ -184,11 +171,7 @@ describe('S1 A suspect that answers through a helper', () => {
     member.run(1100)
     expect(member.storyOf('c')).toEqual(['suspect c'])
     expect(member.pingsTo('c').length).toBeGreaterThan(before)
-    const last = member.sent
-      .filter(({ packet: { message } }) => message.kind === 'ping' && message.target === 'c')
-      .at(-1)
-    expect(readUpdates(last?.packet.updates ?? []).map(({ claim: { name, state } }) => `${name} ${state}`)).toContain(
-      'c suspect',
-    )
+    const last = member.sent.filter(({ packet: { message } }) => message.kind === 'ping' && message.target === 'c').at(-1)
+    expect(readUpdates(last?.packet.updates ?? []).map(({ claim: { name, state } }) => `${name} ${state}`)).toContain('c suspect')
   })
 })

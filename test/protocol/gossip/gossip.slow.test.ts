@@ -4,19 +4,7 @@ import type { Entry, MemberTable } from '../../../src/protocol/members/table.ts'
 import type { Transmit } from '../../../src/protocol/outbox.ts'
 import type { Random } from '../../../src/protocol/tools/random.ts'
 import { addressText } from '../../../src/protocol/types.ts'
-import {
-  addressOf,
-  at,
-  drawing,
-  LAN,
-  readUpdates,
-  seeded,
-  STRANGE,
-  type Tables,
-  tables,
-  update,
-  words,
-} from '../support.ts'
+import { addressOf, at, drawing, LAN, readUpdates, seeded, STRANGE, type Tables, tables, update, words } from '../support.ts'
 
 interface Rig extends Tables {
   readonly gossip: Gossip
@@ -61,9 +49,7 @@ describe('Gossip', () => {
   it('G5 sends a backlog in whole rounds, and at its full rate', () => {
     const table = rig({ peers: 20 })
     for (let number = 0; number < 1000; number++) news(table, `n${number}`)
-    const times = pass(table, 0, 2000)
-      .map(({ atMs }) => atMs)
-      .filter((atMs) => atMs > 1000)
+    const times = pass(table, 0, 2000).map(({ atMs }) => atMs).filter((atMs) => atMs > 1000)
     expect([times.length, new Set(times).size]).toEqual([LAN.gossipPerSecond, LAN.gossipPerSecond / LAN.gossipFanOut])
   })
 
@@ -96,11 +82,8 @@ describe('Gossip', () => {
     // Ten members: nine sends.
     expect(all).toHaveLength(9)
     const begins = all[0]?.atMs as number
-    expect(all.map(({ atMs }) => atMs - begins)).toEqual(
-      [0, 0, 0, 20, 20, 20, 40, 40, 40].map((ms) => expect.closeTo(ms, 6) as unknown),
-    )
-    for (const first of [0, 3, 6])
-      expect(new Set(all.slice(first, first + 3).map(({ to }) => addressText(to))).size).toBe(3)
+    expect(all.map(({ atMs }) => atMs - begins)).toEqual([0, 0, 0, 20, 20, 20, 40, 40, 40].map((ms) => expect.closeTo(ms, 6) as unknown))
+    for (const first of [0, 3, 6]) expect(new Set(all.slice(first, first + 3).map(({ to }) => addressText(to))).size).toBe(3)
     expect([table.enough, table.gossip.earliest(at(2000))]).toEqual([['b'], undefined])
   })
 
@@ -114,9 +97,7 @@ describe('Gossip', () => {
   it('G4 goes to all where they are fewer than a round', () => {
     const table = rig({ peers: 2 })
     news(table, 'b')
-    const begins = pass(table, 0, 5)
-      .map(({ to }) => addressText(to))
-      .sort()
+    const begins = (pass(table, 0, 5).map(({ to }) => addressText(to))).sort()
     expect(begins).toEqual(['p0', 'p1'].map((name) => addressText(addressOf(name))).sort())
   })
 
@@ -166,13 +147,11 @@ describe('Gossip', () => {
 
   it('G4 tells no suspects while there are others', () => {
     const table = rig({ peers: 6 })
-    for (const name of ['p0', 'p1', 'p2'])
-      table.memberRules.take(update(name, { state: 'suspect' }, 'p5'), at(0), false)
+    for (const name of ['p0', 'p1', 'p2']) table.memberRules.take(update(name, { state: 'suspect' }, 'p5'), at(0), false)
     news(table, 'b')
     const toldTo = new Set(pass(table, 0, 1000).map(({ to }) => to.port))
     expect([...toldTo].sort()).toEqual(['p3', 'p4', 'p5'].map((name) => addressOf(name).port).sort())
-    for (const name of ['p3', 'p4', 'p5'])
-      table.memberRules.take(update(name, { state: 'suspect' }, 'p0'), at(1000), false)
+    for (const name of ['p3', 'p4', 'p5']) table.memberRules.take(update(name, { state: 'suspect' }, 'p0'), at(1000), false)
     news(table, 'c', 1000)
     expect(new Set(pass(table, 1000, 2000).map(({ to }) => to.port)).size).toBe(6)
   })
@@ -190,9 +169,7 @@ describe('An answer', () => {
     const table = rig({ peers: 30, settings: { ...LAN, gossipBurst: 1 } })
     for (let number = 0; number < 900; number++) news(table, `n${number}`)
     for (let port = 1; port <= 20; port++) table.gossip.answer({ ...STRANGE, port }, 'p0')
-    const toStrangers = pass(table, 0, 2000)
-      .slice(0, 40)
-      .map(({ to }) => to.host === STRANGE.host)
+    const toStrangers = pass(table, 0, 2000).slice(0, 40).map(({ to }) => to.host === STRANGE.host)
     expect(toStrangers).toEqual(Array.from({ length: 40 }, (_, place) => place % 2 === 0))
   })
 
@@ -202,9 +179,7 @@ describe('An answer', () => {
     table.gossip.answer(STRANGE, 'b')
     expect(table.gossip.earliest(at(10))).toBe(10)
     table.gossip.duties(at(10))
-    expect(table.sent().map((each) => [each.to, each.packet.message.kind, ...said(each)])).toEqual([
-      [STRANGE, 'gossip', 'b alive 7'],
-    ])
+    expect(table.sent().map((each) => [each.to, each.packet.message.kind, ...said(each)])).toEqual([[STRANGE, 'gossip', 'b alive 7']])
     expect(table.gossip.earliest(at(20))).toBeUndefined()
   })
 
@@ -230,15 +205,8 @@ describe('An answer', () => {
     }
     table.gossip.answer(addressOf('c'), 'b0')
     const all = pass(table, 0, 10_000)
-    expect(all.map(({ to, atMs }) => [to.port === STRANGE.port, Math.round(atMs)])).toEqual([
-      [true, 0],
-      [false, 0],
-      [true, 100],
-      [true, 200],
-      [true, 300],
-      [true, 400],
-      [true, 500],
-    ])
+    expect(all.map(({ to, atMs }) => [to.port === STRANGE.port, Math.round(atMs)])).toEqual(
+      [[true, 0], [false, 0], [true, 100], [true, 200], [true, 300], [true, 400], [true, 500]])
     const told = all.filter(({ to }) => to === STRANGE).flatMap(said)
     expect(told).toEqual(Array.from({ length: 12 }, (_, number) => `b${number} alive 1`))
   })
@@ -246,8 +214,7 @@ describe('An answer', () => {
   it('G5 overtakes the records that are being pushed to its address, also if it is about one of them', () => {
     const table = rig({ peers: 0, settings: { ...LAN, gossipBurst: 1, gossipPerSecond: 10 } })
     const names = Array.from({ length: 8 }, (_, number) => `b${number}`)
-    for (const name of [...names, 'c'])
-      table.memberRules.take(update(name, { metadata: new Uint8Array(400) }), at(0), false)
+    for (const name of [...names, 'c']) table.memberRules.take(update(name, { metadata: new Uint8Array(400) }), at(0), false)
     for (const name of names) table.gossip.push(STRANGE, name)
     const first = pass(table, 0, 50)
     table.gossip.answer(STRANGE, 'c')
@@ -273,11 +240,7 @@ describe('An answer', () => {
 
 const NAMES = ['b', 'c', 'd', 'e', 'f', 'g', 'h']
 
-function ring(...names: readonly string[]): {
-  members: MemberTable
-  take(count: number): string[]
-  know(...names: readonly string[]): readonly Entry[]
-} {
+function ring(...names: readonly string[]): { members: MemberTable; take(count: number): string[]; know(...names: readonly string[]): readonly Entry[] } {
   const table = tables()
   table.know(...names)
   const gossip = new GossipRing(table.members, seeded(1))

@@ -44,9 +44,7 @@ function rig(): Rig {
   const enough: string[] = []
   const queue = new GossipQueue({ codec, lifetimeMs: 1000, toldEnough: ({ claim }) => void enough.push(claim.name) })
   return {
-    queue,
-    codec,
-    enough,
+    queue, codec, enough,
     add(name, { bytes = 4, ...parts } = {}, nowMs = 0) {
       queue.add(update(name, { ...parts, metadata: new Uint8Array(bytes) }), at(nowMs))
     },
@@ -68,23 +66,18 @@ describe('The gossip queue', () => {
 
   it('G1 never gives more bytes than there is room for, and always one that fits', () => {
     const sizesOfUpdates = fc.array(fc.integer({ min: 4, max: 60 }), { maxLength: 5 })
-    const packets = fc.array(fc.record({ add: sizesOfUpdates, room: fc.integer({ min: -5, max: 150 }) }), {
-      maxLength: 40,
-      size: 'max',
-    })
-    fc.assert(
-      fc.property(packets, (script) => {
-        const { queue, add } = rig()
-        let number = 0
-        for (const { add: sizes, room } of script) {
-          for (const bytes of sizes) add(String.fromCharCode(0x61 + (number++ % 26)), { bytes })
-          const before = queue.size
-          const taken = queue.take(room, 100, at(0))
-          expect(taken.reduce((sum, bytes) => sum + bytes.length, 0)).toBeLessThanOrEqual(Math.max(0, room))
-          if (before > 0 && room >= 60) expect(taken.length).toBeGreaterThan(0)
-        }
-      }),
-    )
+    const packets = fc.array(fc.record({ add: sizesOfUpdates, room: fc.integer({ min: -5, max: 150 }) }), { maxLength: 40, size: 'max' })
+    fc.assert(fc.property(packets, (script) => {
+      const { queue, add } = rig()
+      let number = 0
+      for (const { add: sizes, room } of script) {
+        for (const bytes of sizes) add(String.fromCharCode(0x61 + (number++ % 26)), { bytes })
+        const before = queue.size
+        const taken = queue.take(room, 100, at(0))
+        expect(taken.reduce((sum, bytes) => sum + bytes.length, 0)).toBeLessThanOrEqual(Math.max(0, room))
+        if (before > 0 && room >= 60) expect(taken.length).toBeGreaterThan(0)
+      }
+    }))
   })
 
   it('G1 gives smaller ones where a larger one does not fit', () => {
@@ -173,16 +166,14 @@ describe('The gossip queue', () => {
 
   it('G2 tells every update exactly as often as asked, whatever the packets', () => {
     const rooms = fc.array(fc.integer({ min: 4, max: 40 }), { minLength: 60, maxLength: 60 })
-    fc.assert(
-      fc.property(rooms, fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 5 }), (all, count, sends) => {
-        const { add, take, enough } = rig()
-        for (let number = 0; number < count; number++) add(`n${number}`)
-        const told = new Map<string, number>()
-        for (const room of all) for (const name of take({ room, sends })) told.set(name, (told.get(name) ?? 0) + 1)
-        expect([...told.values()]).toEqual(Array<number>(count).fill(sends))
-        expect(enough).toHaveLength(count)
-      }),
-    )
+    fc.assert(fc.property(rooms, fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 5 }), (all, count, sends) => {
+      const { add, take, enough } = rig()
+      for (let number = 0; number < count; number++) add(`n${number}`)
+      const told = new Map<string, number>()
+      for (const room of all) for (const name of take({ room, sends })) told.set(name, (told.get(name) ?? 0) + 1)
+      expect([...told.values()]).toEqual(Array<number>(count).fill(sends))
+      expect(enough).toHaveLength(count)
+    }))
   })
 })
 
@@ -209,22 +200,20 @@ describe('A chain', () => {
 
   it('holds the same items as a set under any adds and removes', () => {
     const steps = fc.array(fc.nat({ max: 7 }), { maxLength: 60 })
-    fc.assert(
-      fc.property(steps, (chosen) => {
-        const beads = Array.from({ length: 8 }, (_, number) => bead(number))
-        const chain = new Chain<Bead>()
-        const set = new Set<number>()
-        for (const number of chosen) {
-          const item = beads[number] as Bead
-          if (set.delete(number)) chain.remove(item)
-          else {
-            set.add(number)
-            chain.add(item)
-          }
-          expect(numbers(chain)).toEqual([...set])
+    fc.assert(fc.property(steps, (chosen) => {
+      const beads = Array.from({ length: 8 }, (_, number) => bead(number))
+      const chain = new Chain<Bead>()
+      const set = new Set<number>()
+      for (const number of chosen) {
+        const item = beads[number] as Bead
+        if (set.delete(number)) chain.remove(item)
+        else {
+          set.add(number)
+          chain.add(item)
         }
-      }),
-    )
+        expect(numbers(chain)).toEqual([...set])
+      }
+    }))
   })
 
   it('can hand an item on to another', () => {

@@ -1,13 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import {
-  AT_ONCE,
-  Departure,
-  GOOD_BYES_LIMIT,
-  LARGEST_GROUP,
-  RETRIES_UNDER_LOSS,
-  SPACING_MS,
-  TOLD_OF_THE_END,
-  WAIT_MS_PER_ACK,
+  AT_ONCE, Departure, GOOD_BYES_LIMIT, LARGEST_GROUP, RETRIES_UNDER_LOSS, SPACING_MS, TOLD_OF_THE_END, WAIT_MS_PER_ACK,
 } from '../../../src/protocol/lifecycle/departure.ts'
 import { ProofOfLife } from '../../../src/protocol/detection/proof-of-life.ts'
 import { asksForPlainAck, leaveDigest } from '../../../src/protocol/gossip/introduction.ts'
@@ -29,14 +22,7 @@ function leaving(peers: number, { timeoutMs = 1000, isLossy = false } = {}): Rig
   table.outbox.takeEvents()
   // With these intervals the member does not give up on silent peers within a test.
   const settings = profileSettings('wan')
-  return {
-    ...table,
-    departure: new Departure(
-      { ...table, settings, proofs: new ProofOfLife(table), joiners: new Joiners(table.members), random: seeded(3) },
-      timeoutMs,
-      at(0),
-    ),
-  }
+  return { ...table, departure: new Departure({ ...table, settings, proofs: new ProofOfLife(table), joiners: new Joiners(table.members), random: seeded(3) }, timeoutMs, at(0)) }
 }
 
 interface Asked {
@@ -82,9 +68,8 @@ describe('D1 A member that leaves', () => {
     const rig = leaving(1)
     rig.memberRules.take(update('p0', { incarnation: 2 }), at(0), true)
     rig.departure.duties(at(0))
-    expect(
-      ofKind(rig.sent(), 'ping').map(({ packet }) => readUpdates(packet.updates).map((each) => words(each.claim))),
-    ).toEqual([['a left 1', 'p0 alive 2']])
+    expect(ofKind(rig.sent(), 'ping').map(({ packet }) => readUpdates(packet.updates).map((each) => words(each.claim))))
+      .toEqual([['a left 1', 'p0 alive 2']])
   })
 
   it('tells many peers in groups, each once, and is done when all have acked', () => {
@@ -112,13 +97,8 @@ describe('D1 A member that leaves', () => {
     expect([ask(rig, dueMs - 1), rig.told(), rig.departure.earliest(at(0))]).toEqual([[], [], dueMs])
     rig.departure.judge(at(dueMs), at(dueMs))
     const sent = rig.sent()
-    expect(sent.map(({ packet: { message } }) => `${message.kind} ${message.target}`)).toEqual([
-      `ping ${silent.name}`,
-      `ping-req ${silent.name}`,
-    ])
-    expect(others.map(({ name }) => addressText(rig.members.get(name).shown.address))).toContain(
-      addressText(sent[1].to),
-    )
+    expect(sent.map(({ packet: { message } }) => `${message.kind} ${message.target}`)).toEqual([`ping ${silent.name}`, `ping-req ${silent.name}`])
+    expect(others.map(({ name }) => addressText(rig.members.get(name).shown.address))).toContain(addressText(sent[1].to))
     expect(rig.told()).toEqual(['departed'])
   })
 
@@ -144,20 +124,14 @@ describe('D1 A member that leaves', () => {
     const rig = leaving(10, { isLossy: true })
     acknowledge(rig, ask(rig, 0).slice(1), 1)
     const retries = [1, 2, 3, 4].flatMap((round) => ask(rig, round * SPACING_MS))
-    expect([ways(retries), rig.told()]).toEqual([
-      [...times(RETRIES_UNDER_LOSS, 'introduction'), 'helper'],
-      ['departed'],
-    ])
+    expect([ways(retries), rig.told()]).toEqual([[...times(RETRIES_UNDER_LOSS, 'introduction'), 'helper'], ['departed']])
   })
 
   it('retries no more silent peers than one group has', () => {
     const rig = leaving(LARGEST_GROUP + 10)
     acknowledge(rig, ask(rig, 0).slice(0, 4), 1)
     ask(rig, 1 + SPACING_MS)
-    expect(ways(ask(rig, 1 + 2 * SPACING_MS))).toEqual([
-      ...times(LARGEST_GROUP, 'introduction'),
-      ...times(LARGEST_GROUP, 'helper'),
-    ])
+    expect(ways(ask(rig, 1 + 2 * SPACING_MS))).toEqual([...times(LARGEST_GROUP, 'introduction'), ...times(LARGEST_GROUP, 'helper')])
   })
 
   it('sends ordinary pings to the silent every 20 ms until three have acked', () => {
@@ -167,12 +141,7 @@ describe('D1 A member that leaves', () => {
     ask(rig, 20)
     expect([ask(rig, 39), rig.departure.earliest(at(0))]).toEqual([[], 40])
     const asked = ask(rig, 40)
-    expect(asked.map(({ name, how }) => `${how} ${name}`).sort()).toEqual(
-      first
-        .slice(2)
-        .map(({ name }) => `ordinary ${name}`)
-        .sort(),
-    )
+    expect(asked.map(({ name, how }) => `${how} ${name}`).sort()).toEqual(first.slice(2).map(({ name }) => `ordinary ${name}`).sort())
     expect(rig.told()).toEqual([])
     acknowledge(rig, asked.slice(0, 1), 41)
     expect([ask(rig, 41), rig.told()]).toEqual([[], ['departed']])
@@ -221,9 +190,6 @@ describe('D1 A member that leaves', () => {
     const asked: Asked[] = []
     for (let nowMs = 0; asked.length < GOOD_BYES_LIMIT + AT_ONCE; nowMs += SPACING_MS) asked.push(...ask(rig, nowMs))
     const isTaken = ({ name, sequence }: Asked): boolean => rig.departure.answered(sequence, claim(name), at(50_000))
-    expect(asked.map(isTaken)).toEqual([
-      ...Array<boolean>(AT_ONCE).fill(false),
-      ...Array<boolean>(GOOD_BYES_LIMIT).fill(true),
-    ])
+    expect(asked.map(isTaken)).toEqual([...Array<boolean>(AT_ONCE).fill(false), ...Array<boolean>(GOOD_BYES_LIMIT).fill(true)])
   })
 })

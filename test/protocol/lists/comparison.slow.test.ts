@@ -9,20 +9,7 @@ import { hashText } from '../../../src/protocol/tools/hash.ts'
 import { below, shuffle, type Random } from '../../../src/protocol/tools/random.ts'
 import type { OutgoingPacket, Update } from '../../../src/protocol/types.ts'
 import { HmacCookies } from '../../../src/wire/cookies.ts'
-import {
-  addressOf,
-  at,
-  claim,
-  CODEC,
-  LAN,
-  nonce,
-  read,
-  seeded,
-  STRANGE,
-  type Tables,
-  tables,
-  update,
-} from '../support.ts'
+import { addressOf, at, claim, CODEC, LAN, nonce, read, seeded, STRANGE, type Tables, tables, update } from '../support.ts'
 
 const COOKIES = new HmacCookies({ secret: new Uint8Array(16) })
 const PARTNER = { address: addressOf('b'), nonce: nonce(1), cookie: COOKIES.bake(STRANGE, nonce(1), at(0)) }
@@ -47,24 +34,9 @@ interface Cost {
 }
 
 /** Runs the session to its end over a network that loses `loss` packets of a hundred and, if any, duplicates some and mixes up their order. */
-function converse(
-  session: Session,
-  source: Tables,
-  { loss = 0, random = seeded(1) }: { readonly loss?: number; readonly random?: Random } = {},
-): Cost {
+function converse(session: Session, source: Tables, { loss = 0, random = seeded(1) }: { readonly loss?: number; readonly random?: Random } = {}): Cost {
   const { members, writer, outbox } = source
-  const server = new ListServer(
-    {
-      members,
-      detector: { conflict: { runningPredecessor() {} } },
-      codec: CODEC,
-      cookies: COOKIES,
-      writer,
-      outbox,
-      memberRules: source.memberRules,
-    },
-    at(0),
-  )
+  const server = new ListServer({ members, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies: COOKIES, writer, outbox, memberRules: source.memberRules }, at(0))
   const cost: Cost = { packets: 0, bytes: 0, done: false }
   const arrives = (packet: OutgoingPacket): boolean => {
     cost.packets++
@@ -77,10 +49,7 @@ function converse(
     if (request === undefined || !arrives({ sender: claim('z'), message: request, updates: [] })) continue
     if (request.kind === 'want') server.want(request, claim('z'), STRANGE, now)
     else server.compare(request, STRANGE, now)
-    const sent = source
-      .sent()
-      .map(({ packet }) => packet)
-      .filter(arrives)
+    const sent = source.sent().map(({ packet }) => packet).filter(arrives)
     const doubled = loss === 0 ? [] : sent.filter(() => below(random, 4) === 0)
     for (const packet of loss === 0 ? sent : shuffle(random, [...sent, ...doubled])) {
       const { message, updates } = read(packet)
@@ -96,20 +65,12 @@ function comparing({ asker, source }: Pair): ComparisonClient {
 }
 
 /** What a perfect comparison finds: the names to ask for, and those to tell the other. */
-function differences({ asker, source }: Pair): {
-  readonly wanted: readonly string[]
-  readonly lacking: readonly string[]
-} {
+function differences({ asker, source }: Pair): { readonly wanted: readonly string[]; readonly lacking: readonly string[] } {
   const living = ({ members }: Tables): Map<string, number> =>
-    new Map(
-      [...members.list.after('')].filter((entry) => saysLiving(entry.claim)).map(({ name, print }) => [name, print]),
-    )
+    new Map([...members.list.after('')].filter((entry) => saysLiving(entry.claim)).map(({ name, print }) => [name, print]))
   const [here, there] = [living(asker), living(source)]
   return {
-    wanted: [...there]
-      .filter(([name, print]) => here.get(name) !== print)
-      .map(([name]) => name)
-      .sort(),
+    wanted: [...there].filter(([name, print]) => here.get(name) !== print).map(([name]) => name).sort(),
     lacking: [...here.keys()].filter((name) => !there.has(name)).sort(),
   }
 }
@@ -120,35 +81,26 @@ function found(client: ComparisonClient): ReturnType<typeof differences> {
 }
 
 /** A name's record on each side: its incarnation, or 0 for none. */
-const sides = fc.oneof(
-  { weight: 3, arbitrary: fc.constant([1, 1]) },
-  { weight: 1, arbitrary: fc.tuple(fc.nat(3), fc.nat(3)) },
-)
+const sides = fc.oneof({ weight: 3, arbitrary: fc.constant([1, 1]) }, { weight: 1, arbitrary: fc.tuple(fc.nat(3), fc.nat(3)) })
 
 function pair(records: readonly (readonly number[])[]): Pair {
-  const side = (which: 0 | 1): Update[] =>
-    records.flatMap((each, number) => {
-      const incarnation = each[which] as number
-      return incarnation === 0
-        ? []
-        : [update(`n${number}`, { incarnation, state: incarnation === 3 ? 'suspect' : 'alive' })]
-    })
+  const side = (which: 0 | 1): Update[] => records.flatMap((each, number) => {
+    const incarnation = each[which] as number
+    return incarnation === 0 ? [] : [update(`n${number}`, { incarnation, state: incarnation === 3 ? 'suspect' : 'alive' })]
+  })
   return { asker: holding('a', side(0)), source: holding('b', side(1)) }
 }
 
 describe('R5 A member that compares its list with another', () => {
   it('finds every difference and nothing else, whatever the network loses, duplicates and mixes up', () => {
     const records = fc.array(sides, { maxLength: 400, size: 'max' })
-    fc.assert(
-      fc.property(records, fc.integer({ min: 0, max: 50 }), fc.nat(), (drawn, loss, seed) => {
-        const both = pair(drawn)
-        const client = comparing(both)
-        const { done } = converse(client, both.source, { loss, random: seeded(seed) })
-        if (done) expect(found(client)).toEqual(differences(both))
-        else expect(loss).toBeGreaterThan(0)
-      }),
-      { numRuns: 60 },
-    )
+    fc.assert(fc.property(records, fc.integer({ min: 0, max: 50 }), fc.nat(), (drawn, loss, seed) => {
+      const both = pair(drawn)
+      const client = comparing(both)
+      const { done } = converse(client, both.source, { loss, random: seeded(seed) })
+      if (done) expect(found(client)).toEqual(differences(both))
+      else expect(loss).toBeGreaterThan(0)
+    }), { numRuns: 60 })
   })
 
   it('asks three times where many are compared, twice where few are, once where nothing differs', () => {
@@ -189,10 +141,7 @@ describe('R5 A member that compares its list with another', () => {
       [[update(one)], [update(two)]],
       [[update(one), update(two)], [update(one)]],
       [[update(two)], [update(one), update(two)]],
-      [
-        [update(one), update(two)],
-        [update(one), update(two, { incarnation: 2 })],
-      ],
+      [[update(one), update(two)], [update(one), update(two, { incarnation: 2 })]],
     ]
     for (const [here, there] of cases) {
       const both = { asker: holding('a', here), source: holding('b', there) }
@@ -215,9 +164,7 @@ describe('R5 A member that compares its list with another', () => {
     client.next(at(0))
     const prints = { what: 'prints', bits: 0, buckets: [0], prints: [] } as const
     expect(client.take({ kind: 'compared', nonce: nonce(2), given: prints }, [], at(1))).toBe(false)
-    expect(client.take({ kind: 'compared', nonce: nonce(1), given: { what: 'records', absent: [] } }, [], at(1))).toBe(
-      false,
-    )
+    expect(client.take({ kind: 'compared', nonce: nonce(1), given: { what: 'records', absent: [] } }, [], at(1))).toBe(false)
     expect(client.take({ kind: 'page', nonce: nonce(1), after: '', through: '', last: true }, [], at(1))).toBe(false)
     expect(client.done).toBe(false)
   })
@@ -227,32 +174,17 @@ describe('R5 A member that compares its list with another', () => {
     const client = comparing(both)
     client.next(at(0))
     const place = hashText('n0')
-    client.take(
-      {
-        kind: 'compared',
-        nonce: nonce(1),
-        given: { what: 'prints', bits: 0, buckets: [0], prints: [{ place, print: 9 }] },
-      },
-      [],
-      at(1),
-    )
+    client.take({ kind: 'compared', nonce: nonce(1), given: { what: 'prints', bits: 0, buckets: [0], prints: [{ place, print: 9 }] } }, [], at(1))
     client.next(at(1))
-    client.take(
-      { kind: 'compared', nonce: nonce(1), given: { what: 'records', absent: [] } },
-      [update('n0', { incarnation: 2 }), update('uninvited')],
-      at(2),
-    )
+    client.take({ kind: 'compared', nonce: nonce(1), given: { what: 'records', absent: [] } }, [update('n0', { incarnation: 2 }), update('uninvited')], at(2))
     expect([client.done, found(client).wanted]).toEqual([true, ['n0']])
   })
 })
 
 describe('Ten thousand records', () => {
   const metadata = new Uint8Array(24).fill(7)
-  const records = Array.from({ length: 10_000 }, (_, number) =>
-    update(`service-${number}.example`, { metadata, incarnation: 1_790_000_000_000 }),
-  )
-  const bytesOf = (some: readonly Update[]): number =>
-    some.reduce((sum, each) => sum + CODEC.encodeUpdate(each).length, 0)
+  const records = Array.from({ length: 10_000 }, (_, number) => update(`service-${number}.example`, { metadata, incarnation: 1_790_000_000_000 }))
+  const bytesOf = (some: readonly Update[]): number => some.reduce((sum, each) => sum + CODEC.encodeUpdate(each).length, 0)
 
   it('R5 of which 100 differ are mended for at most 5 times the bytes of those, with all that is asked and told', () => {
     for (const newer of ['here', 'there', 'both'] as const) {
@@ -262,29 +194,14 @@ describe('Ten thousand records', () => {
         const high = update(each.claim.name, { metadata, incarnation: 1_790_000_000_001 })
         return isHere ? { here: high, there: each } : { here: each, there: high }
       })
-      const both = {
-        asker: holding(
-          'a',
-          raised.map(({ here }) => here),
-        ),
-        source: holding(
-          'b',
-          raised.map(({ there }) => there),
-        ),
-      }
+      const both = { asker: holding('a', raised.map(({ here }) => here)), source: holding('b', raised.map(({ there }) => there)) }
       const client = comparing(both)
       const { bytes } = converse(client, both.source)
       expect(found(client)).toEqual(differences(both))
       const differing = raised.filter(({ here, there }) => here !== there)
       // The greeting, and the records that are newer here, told in full packets.
       const greeting = 300 + 300
-      const told =
-        1.1 *
-        bytesOf(
-          differing
-            .filter(({ here, there }) => here.claim.incarnation > there.claim.incarnation)
-            .map(({ here }) => here),
-        )
+      const told = 1.1 * bytesOf(differing.filter(({ here, there }) => here.claim.incarnation > there.claim.incarnation).map(({ here }) => here))
       const ratio = (bytes + greeting + told) / bytesOf(differing.map(({ there }) => there))
       expect(ratio, `newer ${newer}`).toBeLessThan(5)
     }

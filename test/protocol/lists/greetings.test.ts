@@ -4,18 +4,7 @@ import { ATTEMPTS_ONCE_JOINED, Greetings } from '../../../src/protocol/lists/gre
 import { BACKLOG_REPAIR_GAP_MS } from '../../../src/protocol/lists/repair-schedule.ts'
 import type { Findings, Source } from '../../../src/protocol/lists/session.ts'
 import type { Address, Digest, Nonce } from '../../../src/protocol/types.ts'
-import {
-  addressOf,
-  at,
-  claim,
-  NO_DIGEST,
-  ofKind,
-  seeded,
-  type Tables,
-  tables,
-  type TransmitOf,
-  update,
-} from '../support.ts'
+import { addressOf, at, claim, NO_DIGEST, ofKind, seeded, type Tables, tables, type TransmitOf, update } from '../support.ts'
 
 type Hello = TransmitOf<'hello'>
 type Want = TransmitOf<'want'> | TransmitOf<'compare'>
@@ -39,14 +28,9 @@ function rig(): Rig {
   const lists: Listed[] = []
   const listed = ({ updates }: Findings, { address: from }: Source, purpose: string): void =>
     void lists.push({ names: updates.map(({ claim }) => claim.name), from, purpose })
-  const greetings = new Greetings(
-    { ...table, observes: false, nonces: seeded(4), mergeList: listed, announce: () => {} },
-    at(0),
-  )
+  const greetings = new Greetings({ ...table, observes: false, nonces: seeded(4), mergeList: listed, announce: () => {} }, at(0))
   return {
-    ...table,
-    greetings,
-    lists,
+    ...table, greetings, lists,
     hellos(nowMs) {
       if (nowMs !== undefined) greetings.duties(at(nowMs))
       return ofKind(table.sent(), 'hello')
@@ -81,12 +65,7 @@ function giveList(table: Rig, want: Want | undefined, nowMs: number, name = 'x')
   const { nonce, kind } = (want as Want).message
   const given = { what: 'prints', bits: 0, buckets: [0], prints: [] } as const
   if (kind === 'compare') return table.greetings.page({ kind: 'compared', nonce, given }, [], name, at(nowMs))
-  return table.greetings.page(
-    { kind: 'page', nonce, after: '', through: name, last: true },
-    [update(name)],
-    name,
-    at(nowMs),
-  )
+  return table.greetings.page({ kind: 'page', nonce, after: '', through: name, last: true }, [update(name)], name, at(nowMs))
 }
 
 /** Whether the seeds are to be looked up now. If so, the member x is one, and answers that its list is the same. */
@@ -144,10 +123,7 @@ describe('Seeds', () => {
     expect(answered).toEqual([first, first + 30_000, first + 60_000])
   })
 
-  it.each([
-    ['before', 0],
-    ['after', 520],
-  ])('H3 are looked up again much sooner by a newcomer that is greeted itself, %s it has the list', (_, greetedMs) => {
+  it.each([['before', 0], ['after', 520]])('H3 are looked up again much sooner by a newcomer that is greeted itself, %s it has the list', (_, greetedMs) => {
     const table = rig()
     table.know('x')
     table.greetings.seeds.start(at(0))
@@ -166,8 +142,7 @@ describe('Seeds', () => {
     table.greetings.markSettled(at(0))
     table.greetings.seeds.start(at(20_000))
     table.greetings.duties(at(20_000))
-    for (const hello of greet(table, 20_000, addressOf('x'), addressOf('y')))
-      challenge(table, hello, 20_001, table.members.digest(at(20_001)))
+    for (const hello of greet(table, 20_000, addressOf('x'), addressOf('y'))) challenge(table, hello, 20_001, table.members.digest(at(20_001)))
     const nextAfter = (gone: string, nowMs: number): number => {
       table.members.setVerdict(table.members.get(gone)!, 'gone')
       table.greetings.duties(at(nowMs))
@@ -190,10 +165,7 @@ describe('Seeds', () => {
 
   it('R1 are greeted all at once, each with a number of its own', () => {
     const hellos = greet(rig(), 0, B, C)
-    expect(hellos.map(({ to, message }) => [to, message.purpose])).toEqual([
-      [B, 'join'],
-      [C, 'join'],
-    ])
+    expect(hellos.map(({ to, message }) => [to, message.purpose])).toEqual([[B, 'join'], [C, 'join']])
     expect(new Set(hellos.map(({ message }) => message.nonce)).size).toBe(2)
   })
 
@@ -325,21 +297,12 @@ describe('What came of a seed', () => {
 })
 
 describe('R2 A list that does not come', () => {
-  it.each([
-    [1, 50],
-    [10, 80],
-    [100, 250],
-  ])(
-    'from a seed that answered within %i ms is asked for again after %i, and then after the whole timeout',
-    (tookMs, againMs) => {
-      const table = rig()
-      challenge(table, greet(table, 0, B)[0], tookMs)
-      const askedAfter = Array.from({ length: againMs + 300 }, (_, ms) => ms).filter(
-        (ms) => table.wants(tookMs + ms).length > 0,
-      )
-      expect(askedAfter).toEqual([0, againMs, againMs + table.settings.requestTimeoutMs])
-    },
-  )
+  it.each([[1, 50], [10, 80], [100, 250]])('from a seed that answered within %i ms is asked for again after %i, and then after the whole timeout', (tookMs, againMs) => {
+    const table = rig()
+    challenge(table, greet(table, 0, B)[0], tookMs)
+    const askedAfter = Array.from({ length: againMs + 300 }, (_, ms) => ms).filter((ms) => table.wants(tookMs + ms).length > 0)
+    expect(askedAfter).toEqual([0, againMs, againMs + table.settings.requestTimeoutMs])
+  })
 })
 
 describe('Once joined', () => {
@@ -385,11 +348,7 @@ describe('Once joined', () => {
     const [hello] = greet(table, 20_000, B)
     challenge(table, hello, 20_001, OTHER)
     const [want] = table.wants(20_001)
-    expect([giveList(table, want, 20_002), table.lists[0]?.purpose, table.counters.repairs]).toEqual([
-      true,
-      'repair',
-      1,
-    ])
+    expect([giveList(table, want, 20_002), table.lists[0]?.purpose, table.counters.repairs]).toEqual([true, 'repair', 1])
   })
 
   it.each([
@@ -525,10 +484,7 @@ describe('W4 Members that are asked after an absence', () => {
   it('are forgotten once one of them has given it', () => {
     const table = rig()
     table.greetings.markSettled(at(0))
-    table.greetings.comeBack(
-      [B, C].map((address) => ({ name: 'x', address })),
-      at(100_000),
-    )
+    table.greetings.comeBack([B, C].map((address) => ({ name: 'x', address })), at(100_000))
     const hellos = table.hellos()
     for (const hello of hellos) challenge(table, hello, 100_001)
     expect(table.greetings.open).toBe(2)
@@ -555,8 +511,7 @@ describe('W4 Members that are asked after an absence', () => {
     expect(table.wants(2)).toHaveLength(1)
     greet(table, 3, C)
     let toFormer = 0
-    for (let nowMs = 3; nowMs < 60_000; nowMs += 100)
-      toFormer += table.hellos(nowMs).filter(({ to }) => to === B).length
+    for (let nowMs = 3; nowMs < 60_000; nowMs += 100) toFormer += table.hellos(nowMs).filter(({ to }) => to === B).length
     expect(toFormer).toBe(0)
   })
 })

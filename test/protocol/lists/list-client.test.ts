@@ -160,10 +160,7 @@ describe('A5 A page', () => {
     const list = client()
     list.next(at(100))
     const early = Array.from({ length: 40 }, (_, index) => take(list, index + 2, 110))
-    expect(early).toEqual([
-      ...Array<boolean>(CREDIT_LIMIT).fill(true),
-      ...Array<boolean>(40 - CREDIT_LIMIT).fill(false),
-    ])
+    expect(early).toEqual([...Array<boolean>(CREDIT_LIMIT).fill(true), ...Array<boolean>(40 - CREDIT_LIMIT).fill(false)])
     expect([take(list, 0, 111), take(list, 1, 112)]).toEqual([true, true])
     expect(taken(list)).toEqual(NAMES.slice(0, CREDIT_LIMIT + 2))
   })

@@ -4,14 +4,7 @@ import { REQUEST_ATTEMPTS } from '../../../src/protocol/lists/session.ts'
 import { compareNames, FINEST_BITS } from '../../../src/protocol/members/table.ts'
 import type { Entry } from '../../../src/protocol/members/table.ts'
 import type { Transmit } from '../../../src/protocol/outbox.ts'
-import {
-  type Address,
-  type Claim,
-  CREDIT_LIMIT,
-  type Life,
-  type Message,
-  type Update,
-} from '../../../src/protocol/types.ts'
+import { type Address, type Claim, CREDIT_LIMIT, type Life, type Message, type Update } from '../../../src/protocol/types.ts'
 import { HmacCookies } from '../../../src/wire/cookies.ts'
 import { DATAGRAM_LIMIT, HELLO_MIN_BYTES, METADATA_LIMIT, NAME_LIMIT, TAIL_LIMIT } from '../../../src/wire/limits.ts'
 import { at, claim, CODEC, nonce, ofKind, read, STRANGE, type Tables, tables, update, words } from '../support.ts'
@@ -40,37 +33,16 @@ function rig(options: { readonly self?: Claim } = {}): Rig {
   const table = tables(options)
   const { members, writer, outbox } = table
   const cookies = new HmacCookies({ secret: new Uint8Array(16) })
-  const server = new ListServer(
-    {
-      members,
-      detector: { conflict: { runningPredecessor() {} } },
-      codec: CODEC,
-      cookies,
-      writer,
-      outbox,
-      memberRules: table.memberRules,
-    },
-    at(0),
-  )
+  const server = new ListServer({ members, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
   const want = (change: Partial<Want> = {}): Want => ({
-    kind: 'want',
-    nonce: nonce(1),
-    cookie: cookies.bake(STRANGE, nonce(1), at(0)),
-    after: '',
-    credit: 32,
-    ...change,
+    kind: 'want', nonce: nonce(1), cookie: cookies.bake(STRANGE, nonce(1), at(0)), after: '', credit: 32, ...change,
   })
   return {
-    ...table,
-    server,
-    want,
+    ...table, server, want,
     greeted: (number) => ({ nonce: nonce(number), cookie: cookies.bake(STRANGE, nonce(number), at(0)) }),
     ask(change, asker = ASKER) {
       if (!server.want(want(change), asker, STRANGE, at(0))) return undefined
-      return ofKind(table.sent(), 'page').map(({ packet, message }) => ({
-        page: message,
-        updates: read(packet).updates,
-      }))
+      return ofKind(table.sent(), 'page').map(({ packet, message }) => ({ page: message, updates: read(packet).updates }))
     },
   }
 }
@@ -94,11 +66,7 @@ describe('A2 A member that says hello', () => {
     table.server.hello({ kind: 'hello', nonce: nonce(7), purpose: 'join' }, STRANGE, at(100))
     const [sent, ...others] = table.sent() as [Transmit, ...Transmit[]]
     expect([sent.to, sent.packet.updates, others]).toEqual([STRANGE, [], []])
-    expect(sent.packet.message).toMatchObject({
-      kind: 'challenge',
-      nonce: nonce(7),
-      digest: table.members.digest(at(100)),
-    })
+    expect(sent.packet.message).toMatchObject({ kind: 'challenge', nonce: nonce(7), digest: table.members.digest(at(100)) })
     expect(CODEC.encode(sent.packet).length).toBeLessThan(HELLO_MIN_BYTES)
   })
 })
@@ -133,13 +101,7 @@ describe('A member that wants the list', () => {
       pages += table.sent().length
     }
     expect([pages, [...outcomes]]).toEqual([PAGES_PER_SECOND, ['given', 'busy']])
-    const compare: Message = {
-      kind: 'compare',
-      nonce: nonce(1),
-      cookie: table.want().cookie,
-      wanted: { what: 'sums', bits: 12, from: 0 },
-      credit: 32,
-    }
+    const compare: Message = { kind: 'compare', nonce: nonce(1), cookie: table.want().cookie, wanted: { what: 'sums', bits: 12, from: 0 }, credit: 32 }
     expect(table.server.compare(compare, STRANGE, at(0))).toBe('busy')
     expect([table.server.compare(compare, STRANGE, at(4)), table.sent().length]).toEqual(['given', 6])
   })
@@ -148,13 +110,7 @@ describe('A member that wants the list', () => {
     const table = rig()
     const pagesEach = 4
     table.know(...Array.from({ length: (pagesEach - 1) * SUMMED_PER_PAGE }, (_, number) => `n${number}`))
-    const compare: Message = {
-      kind: 'compare',
-      nonce: nonce(1),
-      cookie: table.want().cookie,
-      wanted: { what: 'sums', bits: 0, from: 0 },
-      credit: 1,
-    }
+    const compare: Message = { kind: 'compare', nonce: nonce(1), cookie: table.want().cookie, wanted: { what: 'sums', bits: 0, from: 0 }, credit: 1 }
     let given = 0
     for (let request = 0; request < PAGES_PER_SECOND; request++) {
       if (table.server.compare({ ...compare, ...table.greeted(request) }, STRANGE, at(0)) === 'given') given++
@@ -164,47 +120,28 @@ describe('A member that wants the list', () => {
 
   it('A2 pays for sums by the number of buckets too', () => {
     const table = rig()
-    const compare: Message = {
-      kind: 'compare',
-      nonce: nonce(1),
-      cookie: table.want().cookie,
-      wanted: { what: 'sums', bits: FINEST_BITS, from: 0 },
-      credit: 1,
-    }
-    const outcomes = Array.from({ length: 500 }, (_, request) =>
-      table.server.compare({ ...compare, ...table.greeted(request) }, STRANGE, at(0)),
-    )
+    const compare: Message = { kind: 'compare', nonce: nonce(1), cookie: table.want().cookie, wanted: { what: 'sums', bits: FINEST_BITS, from: 0 }, credit: 1 }
+    const outcomes = Array.from({ length: 500 }, (_, request) => table.server.compare({ ...compare, ...table.greeted(request) }, STRANGE, at(0)))
     expect([outcomes[0], outcomes.at(-1)]).toEqual(['given', 'busy'])
   })
 
   it('A2 gets no sums of more buckets than the longest list needs', () => {
     const table = rig()
-    const compare: Message = {
-      kind: 'compare',
-      nonce: nonce(1),
-      cookie: table.want().cookie,
-      wanted: { what: 'sums', bits: FINEST_BITS + 1, from: 0 },
-      credit: 1,
-    }
+    const compare: Message = { kind: 'compare', nonce: nonce(1), cookie: table.want().cookie, wanted: { what: 'sums', bits: FINEST_BITS + 1, from: 0 }, credit: 1 }
     expect([table.server.compare(compare, STRANGE, at(0)), table.sent()]).toEqual(['busy', []])
   })
 
   it.each<[string, Partial<Message>]>([
     ['for the list', { kind: 'want', after: '' }],
     ['for sums', { kind: 'compare', wanted: { what: 'sums', bits: 10, from: 0 } }],
-    [
-      'for records',
-      { kind: 'compare', wanted: { what: 'records', places: Array.from({ length: 200 }, (_, place) => place) } },
-    ],
+    ['for records', { kind: 'compare', wanted: { what: 'records', places: Array.from({ length: 200 }, (_, place) => place) } }],
   ])('A2 gets hardly more for copies of a request than where packets are lost: %s', (_, part) => {
     const table = rig()
     crowd(table, 400)
     const request = { ...table.want(), ...part } as Want | Extract<Message, { kind: 'compare' }>
     const ask = (credit: number): string => {
       const asked = { ...request, credit }
-      return asked.kind === 'want'
-        ? table.server.want(asked, ASKER, STRANGE, at(0))
-        : table.server.compare(asked, STRANGE, at(0))
+      return asked.kind === 'want' ? table.server.want(asked, ASKER, STRANGE, at(0)) : table.server.compare(asked, STRANGE, at(0))
     }
     ask(CREDIT_LIMIT)
     const first = table.sent().length
@@ -248,10 +185,7 @@ describe('A member that wants the list', () => {
     const all = said(table.ask())
     expect(all.slice(-2)).toEqual(['n9 failed 1', 'n3 failed 1'])
     expect(all.filter((each) => each.includes('alive'))).toHaveLength(1 + names.length - 4)
-    expect(said(table.ask({}, claim('n9'))), 'about itself first of all').toEqual([
-      'n9 failed 1',
-      ...all.filter((each) => !each.startsWith('n9')),
-    ])
+    expect(said(table.ask({}, claim('n9'))), 'about itself first of all').toEqual(['n9 failed 1', ...all.filter((each) => !each.startsWith('n9'))])
   })
 
   it('R2 is told of as many of them as fit one page', () => {
@@ -263,9 +197,7 @@ describe('A member that wants the list', () => {
     const failed = pages.map(({ updates }) => updates.filter(({ claim: { state } }) => state === 'failed').length)
     expect(failed.reduce((sum, count) => sum + count)).toBeGreaterThan(10)
     expect(failed.slice(0, -2).some((count) => count > 0)).toBe(false)
-    expect(
-      pages.map(({ page: { after, through, last } }) => last || compareNames(through, after) > 0 || after === ''),
-    ).not.toContain(false)
+    expect(pages.map(({ page: { after, through, last } }) => last || compareNames(through, after) > 0 || after === '')).not.toContain(false)
   })
 
   it('R2 gets pages that join up without a gap, the last one marked', () => {
@@ -306,9 +238,7 @@ describe('A member that wants the list', () => {
     const pages = table.ask({ credit: 2 })
     expect(said(pages)[0]).toBe(`z ${state} 70`)
     expect(said(pages).filter((each) => each.startsWith('z '))).toHaveLength(1)
-    expect(said(table.ask({ after: pages?.[0]?.page.through as string })).some((each) => each.startsWith('z '))).toBe(
-      false,
-    )
+    expect(said(table.ask({ after: pages?.[0]?.page.through as string })).some((each) => each.startsWith('z '))).toBe(false)
     expect(said(table.ask({}, claim('other'))).some((each) => each.startsWith('z '))).toBe(false)
   })
 
@@ -324,16 +254,10 @@ describe('R2 The largest records, under the longest names', () => {
   const host = '2001:db8:ffff:ffff:ffff:ffff:ffff:ffff'
   const largest = (name: string, state: Claim['state'], tail: number): Update => ({
     claim: {
-      ...claim(name, {
-        incarnation: 0xffff_ffff_fff0,
-        state,
-        address: { host, port: 65_535 },
-        metadata: new Uint8Array(METADATA_LIMIT),
-      }),
+      ...claim(name, { incarnation: 0xffff_ffff_fff0, state, address: { host, port: 65_535 }, metadata: new Uint8Array(METADATA_LIMIT) }),
       tail: tail === 0 ? undefined : new Uint8Array(tail),
     },
-    accuser: state === 'suspect' ? long('x') : undefined,
-    refused: false,
+    accuser: state === 'suspect' ? long('x') : undefined, refused: false,
   })
 
   it('fit a page each: the list is given whole, and no page is too long to be sent', () => {

@@ -27,20 +27,13 @@ function queued(table: Tables): readonly string[] {
 }
 
 describe('C3 A member that hears itself accused', () => {
-  it.each<[ClaimState, ...string[]]>([['suspect'], ['failed', 'removed'], ['left', 'removed']])(
-    'of its present incarnation raises above it: %s',
-    (state, ...told) => {
-      const table = rig()
-      expect(table.memberRules.take(update('a', { life: LIFE, incarnation: 5, state }), NOW, true)).toBe('refuted')
-      expect(table.memberRules.self).toEqual(self({ incarnation: 6 }))
-      expect([table.told(), queued(table), table.counters.refutations]).toEqual([
-        [...told, 'self alive 6'],
-        ['a alive 6'],
-        1,
-      ])
-      expect(table.members.get('a')?.claim).toEqual(self({ incarnation: 6 }))
-    },
-  )
+  it.each<[ClaimState, ...string[]]>([['suspect'], ['failed', 'removed'], ['left', 'removed']])('of its present incarnation raises above it: %s', (state, ...told) => {
+    const table = rig()
+    expect(table.memberRules.take(update('a', { life: LIFE, incarnation: 5, state }), NOW, true)).toBe('refuted')
+    expect(table.memberRules.self).toEqual(self({ incarnation: 6 }))
+    expect([table.told(), queued(table), table.counters.refutations]).toEqual([[...told, 'self alive 6'], ['a alive 6'], 1])
+    expect(table.members.get('a')?.claim).toEqual(self({ incarnation: 6 }))
+  })
 
   it('of an incarnation that it never had raises above that one', () => {
     const table = rig()
@@ -50,9 +43,7 @@ describe('C3 A member that hears itself accused', () => {
 
   it('of an older incarnation need not raise: the accuser is told', () => {
     const table = rig()
-    expect(table.memberRules.take(update('a', { life: LIFE, incarnation: 4, state: 'failed' }), NOW, true)).toBe(
-      'stale',
-    )
+    expect(table.memberRules.take(update('a', { life: LIFE, incarnation: 4, state: 'failed' }), NOW, true)).toBe('stale')
     expect([table.told(), queued(table)]).toEqual([['removed'], []])
   })
 
@@ -88,10 +79,7 @@ describe('Another life of this member’s name', () => {
     for (const announced of [true, false]) {
       const table = rig({ announced })
       expect(table.memberRules.take(namesake({ incarnation: 8, ...parts }), NOW, true)).toBe('refuted')
-      expect([table.told(), queued(table)]).toEqual([
-        [`self alive ${incarnation}`],
-        announced ? [`a alive ${incarnation}`] : [],
-      ])
+      expect([table.told(), queued(table)]).toEqual([[`self alive ${incarnation}`], announced ? [`a alive ${incarnation}`] : []])
     }
   })
 
@@ -107,6 +95,7 @@ describe('Another life of this member’s name', () => {
     expect(rig({ announced: false }).memberRules.take(namesake({ incarnation: 3 }), NOW, true)).toBe('namesake')
     expect(rig({ announced: true }).memberRules.take(namesake({ incarnation: 3 }), NOW, true)).toBe('stale')
   })
+
 })
 
 describe('N6 A clone of this life', () => {
@@ -119,18 +108,12 @@ describe('N6 A clone of this life', () => {
     const number = Math.max(5, parts.incarnation ?? 0) + 1
     expect(table.memberRules.take(update('a', { life: LIFE, ...parts }), NOW, true)).toBe('refuted')
     expect(table.memberRules.self).toEqual({ ...self({ incarnation: number }), instance: instance(0xfeed) })
-    expect([table.told(), queued(table), table.counters.renewals]).toEqual([
-      ['namesake a', `self alive ${number}`],
-      [`a alive ${number}`],
-      1,
-    ])
+    expect([table.told(), queued(table), table.counters.renewals]).toEqual([['namesake a', `self alive ${number}`], [`a alive ${number}`], 1])
   })
 
   it('that claims an older number is only told that it is stale', () => {
     const table = rig()
-    expect(table.memberRules.take(update('a', { life: LIFE, incarnation: 4, address: STRANGE }), NOW, true)).toBe(
-      'stale',
-    )
+    expect(table.memberRules.take(update('a', { life: LIFE, incarnation: 4, address: STRANGE }), NOW, true)).toBe('stale')
     expect(table.counters.renewals).toBe(0)
   })
 })
@@ -164,11 +147,7 @@ describe('A member that claims itself anew', () => {
     expect([table.told(), queued(table)]).toEqual([['self alive 6', 'self alive 7'], ['a alive 7']])
   })
 
-  it.each([
-    [8, 9],
-    [5, 6],
-    [3, 6],
-  ])('C2 does so above what it is to overrule: above %i it goes on at %i', (overruled, incarnation) => {
+  it.each([[8, 9], [5, 6], [3, 6]])('C2 does so above what it is to overrule: above %i it goes on at %i', (overruled, incarnation) => {
     const table = rig()
     expect(table.memberRules.raise({}, overruled as Incarnation, NOW)).toBe(true)
     expect(table.told()).toEqual([`self alive ${incarnation}`])
@@ -181,9 +160,7 @@ describe('A member that claims itself anew', () => {
     table.told()
     expect(table.memberRules.raise({ metadata: Uint8Array.of(9) }, INCARNATION_LIMIT as Incarnation, NOW)).toBe(false)
     expect([last.incarnation, table.memberRules.self, table.told()]).toEqual([INCARNATION_LIMIT, last, []])
-    expect(
-      table.memberRules.take(update('a', { life: LIFE, incarnation: INCARNATION_LIMIT, state: 'failed' }), NOW, true),
-    ).toBe('known')
+    expect(table.memberRules.take(update('a', { life: LIFE, incarnation: INCARNATION_LIMIT, state: 'failed' }), NOW, true)).toBe('known')
     expect([table.told(), table.counters.refutations]).toEqual([['removed'], 0])
   })
 
@@ -192,9 +169,7 @@ describe('A member that claims itself anew', () => {
     table.memberRules.depart(NOW)
     // It delivers the leave itself (D1), so that is only piggybacked.
     expect(table.queued()).toEqual([])
-    expect(table.queue.piggyback.drain()).toEqual([
-      { claim: self({ state: 'left' }), accuser: undefined, refused: false },
-    ])
+    expect(table.queue.piggyback.drain()).toEqual([{ claim: self({ state: 'left' }), accuser: undefined, refused: false }])
     expect(table.told()).toEqual(['self left 5'])
   })
 

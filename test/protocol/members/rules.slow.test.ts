@@ -58,54 +58,46 @@ const CELLS: readonly Cell[] = [
   { held: 'suspect', heard: 'left', told: ['leave b (left)'], verdict: 'gone', reception: 'ended' },
 ]
 
-describe.each(CELLS)(
-  'C5 A newer $heard about one who is $held here',
-  ({ held, heard, told, verdict, reception = heard === 'suspect' ? 'suspicion' : 'news', deadline }) => {
-    const newer = update('b', { incarnation: 2, state: heard })
+describe.each(CELLS)('C5 A newer $heard about one who is $held here', ({ held, heard, told, verdict, reception = heard === 'suspect' ? 'suspicion' : 'news', deadline }) => {
+  const newer = update('b', { incarnation: 2, state: heard })
 
-    /** Made-up names of the dead would drown real news. */
-    const passedOn = held === 'unknown' && verdict === 'gone' ? [] : [newer]
+  /** Made-up names of the dead would drown real news. */
+  const passedOn = held === 'unknown' && verdict === 'gone' ? [] : [newer]
 
-    const outcome = `it is ${verdict} then, its claim held and ${passedOn.length > 0 ? '' : 'not '}passed on`
+  const outcome = `it is ${verdict} then, its claim held and ${passedOn.length > 0 ? '' : 'not '}passed on`
 
-    it(`tells ${told.length === 0 ? 'nothing' : told.join(', ')}; ${outcome}`, () => {
-      const rig = holding(held)
-      expect(rig.memberRules.take(newer, NOW, true)).toBe(reception)
-      expect(rig.told()).toEqual(told)
-      expect(entryOf(rig)).toMatchObject({ verdict, ...newer })
-      expect(rig.queued()).toEqual(passedOn)
-      expect(rig.suspicions.earliest()).toBe(deadline)
-      expect(rig.rotation.size).toBe(verdict === 'gone' ? 0 : 1)
-      expect(rig.members.peers.map(({ name }) => name)).toEqual(verdict === 'gone' ? [] : ['b'])
-    })
+  it(`tells ${told.length === 0 ? 'nothing' : told.join(', ')}; ${outcome}`, () => {
+    const rig = holding(held)
+    expect(rig.memberRules.take(newer, NOW, true)).toBe(reception)
+    expect(rig.told()).toEqual(told)
+    expect(entryOf(rig)).toMatchObject({ verdict, ...newer })
+    expect(rig.queued()).toEqual(passedOn)
+    expect(rig.suspicions.earliest()).toBe(deadline)
+    expect(rig.rotation.size).toBe(verdict === 'gone' ? 0 : 1)
+    expect(rig.members.peers.map(({ name }) => name)).toEqual(verdict === 'gone' ? [] : ['b'])
+  })
 
-    it('does the same but is not passed on where it came from a list, and then neither is what was said before', () => {
-      const rig = holding(held)
-      rig.queue.add(update('b', { state: 'suspect' }), at(0))
-      expect(rig.memberRules.take(newer, NOW, false)).toBe(reception)
-      expect(rig.told()).toEqual(told)
-      expect(entryOf(rig)).toMatchObject({ verdict, claim: newer.claim })
-      expect(rig.queued()).toEqual([])
-    })
+  it('does the same but is not passed on where it came from a list, and then neither is what was said before', () => {
+    const rig = holding(held)
+    rig.queue.add(update('b', { state: 'suspect' }), at(0))
+    expect(rig.memberRules.take(newer, NOW, false)).toBe(reception)
+    expect(rig.told()).toEqual(told)
+    expect(entryOf(rig)).toMatchObject({ verdict, claim: newer.claim })
+    expect(rig.queued()).toEqual([])
+  })
 
-    it('changes nothing when it is heard again, nor does anything older', () => {
-      const rig = holding(held)
-      rig.memberRules.take(newer, NOW, false)
-      rig.told()
-      const before = { ...entryOf(rig) }
-      expect(rig.memberRules.take(newer, at(2500), true)).toBe('known')
-      const olders: readonly ClaimParts[] = [
-        { state: 'left' },
-        { state: 'alive' },
-        { life: 2 },
-        { incarnation: 2, life: 0 },
-      ]
-      for (const older of olders) expect(rig.memberRules.take(update('b', older), at(2500), true)).toBe('stale')
-      expect({ ...entryOf(rig) }).toEqual(before)
-      expect([rig.told(), rig.queued()]).toEqual([[], []])
-    })
-  },
-)
+  it('changes nothing when it is heard again, nor does anything older', () => {
+    const rig = holding(held)
+    rig.memberRules.take(newer, NOW, false)
+    rig.told()
+    const before = { ...entryOf(rig) }
+    expect(rig.memberRules.take(newer, at(2500), true)).toBe('known')
+    const olders: readonly ClaimParts[] = [{ state: 'left' }, { state: 'alive' }, { life: 2 }, { incarnation: 2, life: 0 }]
+    for (const older of olders) expect(rig.memberRules.take(update('b', older), at(2500), true)).toBe('stale')
+    expect({ ...entryOf(rig) }).toEqual(before)
+    expect([rig.told(), rig.queued()]).toEqual([[], []])
+  })
+})
 
 describe('C5 An accusation of the very incarnation that is held', () => {
   const accusations = CELLS.filter(({ held, heard }) => held === 'alive' && heard !== 'alive')
@@ -134,9 +126,7 @@ describe('C5 New contents of the same life', () => {
   ])('tell an update: %s', (_, contents) => {
     const rig = holding('alive')
     rig.memberRules.take(update('b', { incarnation: 2, ...contents }), NOW, true)
-    expect(rig.outbox.takeEvents()).toEqual([
-      { type: 'update', claim: claim('b', { incarnation: 2, ...contents }), returns: 0 },
-    ])
+    expect(rig.outbox.takeEvents()).toEqual([{ type: 'update', claim: claim('b', { incarnation: 2, ...contents }), returns: 0 }])
   })
 
   it('are told before the recovery or the suspicion that came with them', () => {
@@ -156,11 +146,7 @@ describe('C5 New contents of the same life', () => {
 })
 
 describe('N1 Another life of a name', () => {
-  const heard: readonly {
-    readonly state: ClaimState
-    readonly told: readonly string[]
-    readonly reception: Reception
-  }[] = [
+  const heard: readonly { readonly state: ClaimState; readonly told: readonly string[]; readonly reception: Reception }[] = [
     { state: 'alive', told: ['leave b (replaced)', 'join b'], reception: 'news' },
     { state: 'suspect', told: ['leave b (replaced)', 'join b', 'suspect b'], reception: 'suspicion' },
     { state: 'left', told: ['leave b (replaced)'], reception: 'ended' },
@@ -238,9 +224,7 @@ describe('What users are told of a suspicion', () => {
     const [heard, own] = [holding('alive'), holding('alive')]
     heard.memberRules.take(update('b', { state: 'suspect' }, 'c'), NOW, true)
     own.memberRules.suspect(entryOf(own), false, NOW)
-    const accusers = [heard, own].map(({ outbox }) =>
-      outbox.takeEvents().map((event) => (event.type === 'suspect' ? event.accuser : event.type)),
-    )
+    const accusers = [heard, own].map(({ outbox }) => outbox.takeEvents().map((event) => (event.type === 'suspect' ? event.accuser : event.type)))
     expect(accusers).toEqual([['c'], ['a']])
   })
 })
@@ -277,11 +261,7 @@ describe('S7 The end of a suspicion', () => {
   it('is for all whose time was up, and for no others', () => {
     const rig = tables()
     rig.know('b', 'c', 'd')
-    for (const [name, nowMs] of [
-      ['c', 1200],
-      ['b', 1000],
-      ['d', 1201],
-    ] as const) {
+    for (const [name, nowMs] of [['c', 1200], ['b', 1000], ['d', 1201]] as const) {
       rig.memberRules.take(update(name, { state: 'suspect' }), at(nowMs), false)
     }
     rig.told()
@@ -299,38 +279,33 @@ describe('S7 The end of a suspicion', () => {
 
 describe("C6 Nobody else's word", () => {
   /** All that others can say of a life without its help, but that it left. */
-  const accusations = fc.array(
-    fc.record({
-      state: fc.constantFrom('suspect', 'failed'),
-      incarnation: fc.integer({ min: 1, max: 4 }),
-      afterMs: fc.nat(1500),
-      suspects: fc.boolean(),
-    }),
-    { maxLength: 20, size: 'max' },
-  )
+  const accusations = fc.array(fc.record({
+    state: fc.constantFrom('suspect', 'failed'),
+    incarnation: fc.integer({ min: 1, max: 4 }),
+    afterMs: fc.nat(1500),
+    suspects: fc.boolean(),
+  }), { maxLength: 20, size: 'max' })
 
   it('removes a member before this member’s suspicion of it has lasted the minimum', () => {
-    fc.assert(
-      fc.property(accusations, (script) => {
-        const rig = holding('alive')
-        let now = 0
-        let suspectedAt = Infinity
-        for (const { state, incarnation, afterMs, suspects } of script) {
-          now += afterMs
-          rig.memberRules.judgeSuspects(at(now), at(now))
-          const removed = rig.told()
-          if (removed.length > 0) {
-            expect(removed).toEqual(['leave b (failed)'])
-            expect(now - suspectedAt).toBeGreaterThanOrEqual(4000)
-            return
-          }
-          rig.memberRules.take(update('b', { state, incarnation }), at(now), true)
-          if (suspects) rig.memberRules.suspect(entryOf(rig), false, at(now))
-          expect(rig.told()).not.toContain('leave b (failed)')
-          if (entryOf(rig).verdict === 'suspect') suspectedAt = Math.min(suspectedAt, now)
+    fc.assert(fc.property(accusations, (script) => {
+      const rig = holding('alive')
+      let now = 0
+      let suspectedAt = Infinity
+      for (const { state, incarnation, afterMs, suspects } of script) {
+        now += afterMs
+        rig.memberRules.judgeSuspects(at(now), at(now))
+        const removed = rig.told()
+        if (removed.length > 0) {
+          expect(removed).toEqual(['leave b (failed)'])
+          expect(now - suspectedAt).toBeGreaterThanOrEqual(4000)
+          return
         }
-      }),
-    )
+        rig.memberRules.take(update('b', { state, incarnation }), at(now), true)
+        if (suspects) rig.memberRules.suspect(entryOf(rig), false, at(now))
+        expect(rig.told()).not.toContain('leave b (failed)')
+        if (entryOf(rig).verdict === 'suspect') suspectedAt = Math.min(suspectedAt, now)
+      }
+    }))
   })
 
   it('makes a suspicion last no longer than it would have without it, but for a newer accusation', () => {
@@ -352,15 +327,10 @@ describe('A list as long as may be', () => {
   it('takes in no more names, says so, and still hears all about those that it has', () => {
     const rig = tables()
     rig.memberRules.take(update('b'), NOW, false)
-    for (let number = 2; number < MOST_MEMBERS; number++)
-      rig.members.setVerdict(rig.members.hold(update(`n${number}`), NOW), 'alive')
+    for (let number = 2; number < MOST_MEMBERS; number++) rig.members.setVerdict(rig.members.hold(update(`n${number}`), NOW), 'alive')
     rig.told()
     expect(rig.memberRules.take(update('one-more'), NOW, true)).toBe('known')
-    expect([rig.members.size, rig.members.get('one-more'), rig.counters.surplusNames]).toEqual([
-      MOST_MEMBERS,
-      undefined,
-      1,
-    ])
+    expect([rig.members.size, rig.members.get('one-more'), rig.counters.surplusNames]).toEqual([MOST_MEMBERS, undefined, 1])
     expect(rig.told()).toEqual(['limit members'])
     rig.memberRules.take(update('b', { state: 'left' }), NOW, true)
     expect(rig.memberRules.take(update('one-more'), NOW, true)).toBe('news')
@@ -370,15 +340,10 @@ describe('A list as long as may be', () => {
   it('takes back none that it holds as gone either: otherwise each would make room for more', () => {
     const rig = tables()
     rig.memberRules.take(update('goer', { state: 'left' }), NOW, false)
-    for (let number = 1; number < MOST_MEMBERS; number++)
-      rig.members.setVerdict(rig.members.hold(update(`n${number}`), NOW), 'alive')
+    for (let number = 1; number < MOST_MEMBERS; number++) rig.members.setVerdict(rig.members.hold(update(`n${number}`), NOW), 'alive')
     rig.told()
     expect(rig.memberRules.take(update('goer', { incarnation: 2 }), NOW, true)).toBe('known')
-    expect([rig.members.size, rig.members.get('goer')?.verdict, rig.counters.surplusNames]).toEqual([
-      MOST_MEMBERS,
-      'gone',
-      1,
-    ])
+    expect([rig.members.size, rig.members.get('goer')?.verdict, rig.counters.surplusNames]).toEqual([MOST_MEMBERS, 'gone', 1])
     expect(rig.told()).toEqual(['limit members'])
     rig.memberRules.take(update('n1', { state: 'left' }), NOW, true)
     expect(rig.memberRules.take(update('goer', { incarnation: 2 }), NOW, true)).toBe('news')

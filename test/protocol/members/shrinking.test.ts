@@ -36,22 +36,18 @@ describe('S3 How long a suspicion lasts', () => {
   })
 
   it('is always the minimum where it does not shrink', () => {
-    expect(
-      [0, 1, 3].map((confirmed) => suspicionMs(suspicionSpan(having({ suspicionsShrink: false }), 100), confirmed)),
-    ).toEqual([4000, 4000, 4000])
+    expect([0, 1, 3].map((confirmed) => suspicionMs(suspicionSpan(having({ suspicionsShrink: false }), 100), confirmed))).toEqual([4000, 4000, 4000])
   })
 
   it('is between minimum and maximum, and never longer with one confirmation more', () => {
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 100_000 }), fc.nat(70), (members, confirmed) => {
-        const span = suspicionSpan(FULL, members)
-        const [now, next] = [suspicionMs(span, confirmed), suspicionMs(span, confirmed + 1)]
-        expect(span.leastMs).toBeGreaterThanOrEqual(0)
-        expect(now).toBeLessThanOrEqual(span.mostMs)
-        expect(next).toBeLessThanOrEqual(now)
-        expect(next).toBeGreaterThanOrEqual(span.leastMs)
-      }),
-    )
+    fc.assert(fc.property(fc.integer({ min: 1, max: 100_000 }), fc.nat(70), (members, confirmed) => {
+      const span = suspicionSpan(FULL, members)
+      const [now, next] = [suspicionMs(span, confirmed), suspicionMs(span, confirmed + 1)]
+      expect(span.leastMs).toBeGreaterThanOrEqual(0)
+      expect(now).toBeLessThanOrEqual(span.mostMs)
+      expect(next).toBeLessThanOrEqual(now)
+      expect(next).toBeGreaterThanOrEqual(span.leastMs)
+    }))
   })
 })
 
@@ -92,12 +88,7 @@ describe('S3 A suspicion that others confirm', () => {
   it('is not confirmed by an accuser that accused it before', () => {
     const rig = five()
     accused(rig, 'c', 0)
-    expect([accused(rig, 'c', 10), accused(rig, 'd', 20), accused(rig, 'd', 30), accused(rig, 'c', 40)]).toEqual([
-      'known',
-      'news',
-      'known',
-      'known',
-    ])
+    expect([accused(rig, 'c', 10), accused(rig, 'd', 20), accused(rig, 'd', 30), accused(rig, 'c', 40)]).toEqual(['known', 'news', 'known', 'known'])
     expect(rig.b.suspicion?.deadline).toBeCloseTo(7000, 6)
   })
 
@@ -106,14 +97,9 @@ describe('S3 A suspicion that others confirm', () => {
     for (const by of ['c', 'd', 'e', 'f', 'g', 'h']) accused(rig, by, 0)
     expect(rig.b.suspicion?.accusers.length).toBe(4)
     expect(accused(rig, 'g', 10)).toBe('known')
-    for (const by of ['e', 'f', 'g'])
-      rig.memberRules.take({ ...update('b', { state: 'suspect' }, by), refused: true }, at(20), true)
-    expect(
-      rig
-        .queued()
-        .map(({ claim: told, accuser }) => `${words(told)} by ${accuser}`)
-        .sort(),
-    ).toEqual(['b suspect 1 by c', 'b suspect 1 by d', 'b suspect 1 by e', 'b suspect 1 by f'])
+    for (const by of ['e', 'f', 'g']) rig.memberRules.take({ ...update('b', { state: 'suspect' }, by), refused: true }, at(20), true)
+    expect(rig.queued().map(({ claim: told, accuser }) => `${words(told)} by ${accuser}`).sort()).toEqual(
+      ['b suspect 1 by c', 'b suspect 1 by d', 'b suspect 1 by e', 'b suspect 1 by f'])
   })
 
   it('is held with its own name by a member whose own probe failed too, which tells all only if it is the second accuser', () => {
@@ -131,23 +117,14 @@ describe('S3 A suspicion that others confirm', () => {
   it('is confirmed by an observer for itself alone', () => {
     const rig = five({}, true)
     accused(rig, 'c', 0)
-    expect([
-      rig.memberRules.suspect(rig.b, false, at(500)),
-      rig.b.accuser,
-      rig.b.suspicion?.accusers,
-      rig.queued(),
-    ]).toEqual(['known', 'c', ['c', 'a'], []])
+    expect([rig.memberRules.suspect(rig.b, false, at(500)), rig.b.accuser, rig.b.suspicion?.accusers, rig.queued()]).toEqual(['known', 'c', ['c', 'a'], []])
   })
 
   it('stays as long as it is where nobody is there to confirm it', () => {
     const rig = tables({ settings: FULL })
     const [b] = rig.know('b') as [Entry]
     rig.memberRules.suspect(b, false, at(0))
-    expect([
-      b.suspicion?.deadline,
-      rig.suspicions.confirm(b, { accuser: 'c', refused: false }),
-      b.suspicion?.deadline,
-    ]).toEqual([2000, undefined, 2000])
+    expect([b.suspicion?.deadline, rig.suspicions.confirm(b, { accuser: 'c', refused: false }), b.suspicion?.deadline]).toEqual([2000, undefined, 2000])
   })
 
   it('does not wait for the suspect itself to confirm it', () => {
@@ -279,14 +256,8 @@ describe('The last question', () => {
     detector.probeLast(rig.b, at(100))
     const number = ofKind(rig.sent(), 'ping')[0]?.message.sequence
     if (number === undefined) throw new Error('nobody was asked')
-    expect([
-      detector.results.onAck(number, claim('b', { life: 2 }), undefined, at(0)),
-      rig.b.suspicion?.ownProbeFailed,
-    ]).toEqual([false, true])
-    expect([detector.results.onAck(number, claim('b'), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([
-      true,
-      false,
-    ])
+    expect([detector.results.onAck(number, claim('b', { life: 2 }), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([false, true])
+    expect([detector.results.onAck(number, claim('b'), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([true, false])
   })
 })
 

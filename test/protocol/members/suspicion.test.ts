@@ -21,12 +21,7 @@ function shrink({ members }: Rig, size: number): void {
 }
 
 describe('A suspicion', () => {
-  it.each([
-    [2, 4000],
-    [10, 4000],
-    [100, 8000],
-    [1000, 12_000],
-  ])('S2 among %i members lasts %i ms from its beginning', (size, lastsMs) => {
+  it.each([[2, 4000], [10, 4000], [100, 8000], [1000, 12_000]])('S2 among %i members lasts %i ms from its beginning', (size, lastsMs) => {
     const { suspicions, entry } = cluster(size)
     suspicions.begin(entry('b1'), { accuser: 'accuser', refused: false }, at(500))
     expect(entry('b1')).toMatchObject({ verdict: 'suspect', suspicion: { since: 500, deadline: 500 + lastsMs } })
@@ -38,18 +33,11 @@ describe('A suspicion', () => {
     suspicions.begin(entry('b1'), { accuser: 'accuser', refused: false }, at(0))
     expect([suspicions.hasDue(at(3999.9)), suspicions.takeDue(at(3999.9))]).toEqual([false, undefined])
     expect([suspicions.hasDue(at(4000)), suspicions.takeDue(at(4000))]).toEqual([true, entry('b1')])
-    expect([suspicions.hasDue(at(9000)), suspicions.takeDue(at(9000)), suspicions.earliest()]).toEqual([
-      false,
-      undefined,
-      undefined,
-    ])
+    expect([suspicions.hasDue(at(9000)), suspicions.takeDue(at(9000)), suspicions.earliest()]).toEqual([false, undefined, undefined])
   })
 
   it('S7 that nobody has declared in its time gets as much again, and at least a probe interval', () => {
-    for (const [suspicionFactor, lastsMs, againMs] of [
-      [4, 4000, 4000],
-      [0.5, 500, 1000],
-    ] as const) {
+    for (const [suspicionFactor, lastsMs, againMs] of [[4, 4000, 4000], [0.5, 500, 1000]] as const) {
       const members = cluster(3).members
       const suspicions = new Suspicions({ ...LAN, suspicionFactor }, members)
       const entry = members.get('b1') as Entry
@@ -62,12 +50,7 @@ describe('A suspicion', () => {
 
   it('S2 is one of several, and the first to end is the first to be taken', () => {
     const { suspicions, entry } = cluster(4)
-    for (const [name, nowMs] of [
-      ['b2', 10],
-      ['b1', 20],
-      ['b3', 0],
-    ] as const)
-      suspicions.begin(entry(name), { accuser: 'accuser', refused: false }, at(nowMs))
+    for (const [name, nowMs] of [['b2', 10], ['b1', 20], ['b3', 0]] as const) suspicions.begin(entry(name), { accuser: 'accuser', refused: false }, at(nowMs))
     expect([1, 2, 3].map(() => suspicions.takeDue(at(5000))?.name)).toEqual(['b3', 'b2', 'b1'])
   })
 
@@ -106,8 +89,7 @@ describe('C6 A suspicion that others call a failure', () => {
   it('hurry() never moves a deadline back when the cluster has grown', () => {
     const rig = cluster(10)
     rig.suspicions.begin(rig.entry('b1'), { accuser: 'accuser', refused: false }, at(0))
-    for (let number = 10; number < 200; number++)
-      rig.members.setVerdict(rig.members.hold(update(`b${number}`), at(0)), 'alive')
+    for (let number = 10; number < 200; number++) rig.members.setVerdict(rig.members.hold(update(`b${number}`), at(0)), 'alive')
     rig.suspicions.hurry(rig.entry('b1'))
     expect(rig.suspicions.earliest()).toBe(4000)
   })

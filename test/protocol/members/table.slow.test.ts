@@ -49,22 +49,14 @@ describe('The table of members', () => {
   })
 
   it('holds the same if it is filled at once as if each came by itself', () => {
-    fc.assert(
-      fc.property(names, (others) => {
-        const [filled, single] = [members(), members()]
-        for (const table of [filled, single]) hold(table, 'a')
-        filled.fill([claim('a'), ...others.filter((name) => name !== 'a').map((name) => claim(name))], at(5))
-        for (const name of others) if (name !== 'a') hold(single, name)
-        const seen = (table: MemberTable): unknown => [
-          table.size,
-          table.digest(at(5)).sum,
-          table.digest(at(5)).count,
-          paged(table, 7),
-          table.peers.map(({ name, verdict, peerIndex }) => [name, verdict, peerIndex]),
-        ]
-        expect(seen(filled)).toEqual(seen(single))
-      }),
-    )
+    fc.assert(fc.property(names, (others) => {
+      const [filled, single] = [members(), members()]
+      for (const table of [filled, single]) hold(table, 'a')
+      filled.fill([claim('a'), ...others.filter((name) => name !== 'a').map((name) => claim(name))], at(5))
+      for (const name of others) if (name !== 'a') hold(single, name)
+      const seen = (table: MemberTable): unknown => [table.size, table.digest(at(5)).sum, table.digest(at(5)).count, paged(table, 7), table.peers.map(({ name, verdict, peerIndex }) => [name, verdict, peerIndex])]
+      expect(seen(filled)).toEqual(seen(single))
+    }))
   })
 
   it('counts self as a member but not as a peer', () => {
@@ -75,56 +67,38 @@ describe('The table of members', () => {
   })
 
   it('has for peers exactly those that are not gone, whatever comes and goes', () => {
-    const step = fc.record({
-      name: fc.constantFrom(...'abcdefg'),
-      verdict: fc.constantFrom('alive', 'suspect', 'gone'),
-    })
+    const step = fc.record({ name: fc.constantFrom(...'abcdefg'), verdict: fc.constantFrom('alive', 'suspect', 'gone') })
     const steps = fc.array(step, { maxLength: 60, size: 'max' })
-    fc.assert(
-      fc.property(steps, (script) => {
-        const table = members()
-        const there = new Set<string>()
-        for (const { name, verdict } of script) {
-          table.setVerdict(table.get(name) ?? table.hold(update(name), at(0)), verdict)
-          if (verdict === 'gone') there.delete(name)
-          else there.add(name)
-          there.delete('a')
-          expect(table.peers.map((peer) => peer.name).sort()).toEqual([...there].sort())
-          expect(table.peers.map((peer) => peer.peerIndex)).toEqual(table.peers.map((_, index) => index))
-        }
-      }),
-    )
+    fc.assert(fc.property(steps, (script) => {
+      const table = members()
+      const there = new Set<string>()
+      for (const { name, verdict } of script) {
+        table.setVerdict(table.get(name) ?? table.hold(update(name), at(0)), verdict)
+        if (verdict === 'gone') there.delete(name)
+        else there.add(name)
+        there.delete('a')
+        expect(table.peers.map((peer) => peer.name).sort()).toEqual([...there].sort())
+        expect(table.peers.map((peer) => peer.peerIndex)).toEqual(table.peers.map((_, index) => index))
+      }
+    }))
   })
 })
 
 describe('R3 The digest', () => {
-  const lives = names.chain((all) =>
-    fc.tuple(
-      ...all.map((name) =>
-        fc.record({
-          name: fc.constant(name),
-          life: fc.nat(3),
-          incarnation: fc.nat(9),
-          state: fc.constantFrom('alive', 'suspect', 'failed', 'left'),
-        }),
-      ),
-    ),
-  )
+  const lives = names.chain((all) => fc.tuple(...all.map((name) => fc.record({
+    name: fc.constant(name), life: fc.nat(3), incarnation: fc.nat(9), state: fc.constantFrom('alive', 'suspect', 'failed', 'left'),
+  }))))
 
   it('is equal for equal lists, whatever the order of arrival and whatever was held before', () => {
-    fc.assert(
-      fc.property(lives, fc.nat(), (all, seed) => {
-        const [straight, shuffled] = [members(), members()]
-        for (const { name, ...parts } of all) hold(straight, name, parts)
-        const detours = [...all, ...all.map((life) => ({ ...life, incarnation: life.incarnation + 10 }))]
-        for (const { name, ...parts } of shuffle(seeded(seed), detours)) hold(shuffled, name, parts)
-        for (const { name, ...parts } of shuffle(seeded(seed), [...all])) hold(shuffled, name, parts)
-        expect(shuffled.digest(at(0))).toEqual(straight.digest(at(0)))
-        expect(straight.digest(at(0)).count).toBe(
-          all.filter(({ state }) => state === 'alive' || state === 'suspect').length,
-        )
-      }),
-    )
+    fc.assert(fc.property(lives, fc.nat(), (all, seed) => {
+      const [straight, shuffled] = [members(), members()]
+      for (const { name, ...parts } of all) hold(straight, name, parts)
+      const detours = [...all, ...all.map((life) => ({ ...life, incarnation: life.incarnation + 10 }))]
+      for (const { name, ...parts } of shuffle(seeded(seed), detours)) hold(shuffled, name, parts)
+      for (const { name, ...parts } of shuffle(seeded(seed), [...all])) hold(shuffled, name, parts)
+      expect(shuffled.digest(at(0))).toEqual(straight.digest(at(0)))
+      expect(straight.digest(at(0)).count).toBe(all.filter(({ state }) => state === 'alive' || state === 'suspect').length)
+    }))
   })
 
   it.each<[string, ClaimParts]>([
@@ -189,37 +163,29 @@ describe('R2 The list', () => {
   const [twin, otherTwin] = ['m14fkuxq', 'm1g83xm4']
 
   it('covers each living name once, page by page, whatever the length of a page', () => {
-    fc.assert(
-      fc.property(names, fc.integer({ min: 1, max: 7 }), (all, pageLength) => {
-        const table = members()
-        for (const name of all) hold(table, name)
-        hold(table, twin)
-        hold(table, otherTwin, { state: 'suspect' })
-        expect(paged(table, pageLength)).toEqual([...all, twin, otherTwin].sort(compareNames))
-      }),
-    )
+    fc.assert(fc.property(names, fc.integer({ min: 1, max: 7 }), (all, pageLength) => {
+      const table = members()
+      for (const name of all) hold(table, name)
+      hold(table, twin)
+      hold(table, otherTwin, { state: 'suspect' })
+      expect(paged(table, pageLength)).toEqual([...all, twin, otherTwin].sort(compareNames))
+    }))
   })
 
   it('has each living name once and in order, however members come, go, come back and are forgotten', () => {
     const people = [twin, otherTwin, ...Array.from({ length: 20 }, (_, index) => `m${index}`)]
-    const steps = fc.array(fc.tuple(fc.constantFrom(...people), fc.constantFrom('alive', 'failed', 'forget')), {
-      maxLength: 200,
-      size: 'max',
-    })
-    fc.assert(
-      fc.property(steps, (all) => {
-        const table = members()
-        const living = new Set<string>()
-        for (const [index, [name, what]] of all.entries()) {
-          if (what === 'forget') table.forgetFailed(name)
-          else hold(table, name, { incarnation: index, state: what })
-          if (what === 'alive') living.add(name)
-          if (what === 'failed') living.delete(name)
-          expect(paged(table, 9)).toEqual([...living].sort(compareNames))
-        }
-      }),
-      { numRuns: 50 },
-    )
+    const steps = fc.array(fc.tuple(fc.constantFrom(...people), fc.constantFrom('alive', 'failed', 'forget')), { maxLength: 200, size: 'max' })
+    fc.assert(fc.property(steps, (all) => {
+      const table = members()
+      const living = new Set<string>()
+      for (const [index, [name, what]] of all.entries()) {
+        if (what === 'forget') table.forgetFailed(name)
+        else hold(table, name, { incarnation: index, state: what })
+        if (what === 'alive') living.add(name)
+        if (what === 'failed') living.delete(name)
+        expect(paged(table, 9)).toEqual([...living].sort(compareNames))
+      }
+    }), { numRuns: 50 })
   })
 
   it('leaves out members that are gone', () => {
@@ -280,10 +246,7 @@ describe('H1 A member that is gone', () => {
     gone(table, 0, 1024)
     hold(table, 'g0', { state: 'failed', incarnation: 2 })
     gone(table, 1024, 1025)
-    expect([held(table, 'g0'), held(table, 'g1')]).toEqual([
-      claim('g0', { state: 'failed', incarnation: 2 }),
-      undefined,
-    ])
+    expect([held(table, 'g0'), held(table, 'g1')]).toEqual([claim('g0', { state: 'failed', incarnation: 2 }), undefined])
   })
 
   it('gives way first if it left, unless it is one of the latest 128: one that was found failed may be back', () => {
@@ -298,8 +261,7 @@ describe('H1 A member that is gone', () => {
   it('gives way first if only its end was heard of: anybody can make up such names', () => {
     const table = members()
     gone(table, 0, 1000)
-    for (let number = 0; number < 5000; number++)
-      table.setVerdict(table.hold(update(`made-up-${number}`, { state: 'failed' }), at(0)), 'gone')
+    for (let number = 0; number < 5000; number++) table.setVerdict(table.hold(update(`made-up-${number}`, { state: 'failed' }), at(0)), 'gone')
     expect([held(table, 'g0'), table.failed.size]).toEqual([claim('g0', { state: 'failed' }), 1000])
   })
 
@@ -327,10 +289,7 @@ describe('H1 A member that is gone', () => {
     gone(table, 0, 1024)
     hold(table, 'g0', { incarnation: 2 })
     gone(table, 1024, 1025)
-    expect([held(table, 'g0'), held(table, 'g1')]).toEqual([
-      claim('g0', { incarnation: 2 }),
-      claim('g1', { state: 'failed' }),
-    ])
+    expect([held(table, 'g0'), held(table, 'g1')]).toEqual([claim('g0', { incarnation: 2 }), claim('g1', { state: 'failed' })])
   })
 })
 
@@ -338,15 +297,12 @@ describe('A watch', () => {
   it('is told of each claim, verdict and name that is forgotten, in the order in which they change', () => {
     const told: string[] = []
     const watch: StateWatch = {
-      claimed: ({ claim: held }, before) =>
-        told.push(`${held.name} ${before?.incarnation ?? '-'} -> ${held.incarnation}`),
+      claimed: ({ claim: held }, before) => told.push(`${held.name} ${before?.incarnation ?? '-'} -> ${held.incarnation}`),
       filled: (claims) => told.push(`filled with ${claims.map(({ name }) => name).join()}`),
       judged: ({ name, verdict }, before) => told.push(`${name} ${before} -> ${verdict}`),
       heard: () => told.push('heard'),
       forgotten: ({ name }) => told.push(`${name} forgotten`),
-      said: () => {},
-      told: () => {},
-      localHealthChanged: () => told.push('localHealthChanged'),
+      said: () => {}, told: () => {}, localHealthChanged: () => told.push('localHealthChanged'),
     }
     const table = new MemberTable('a', at(0), () => {}, watch)
     table.setVerdict(table.hold(update('a'), at(0)), 'alive')
@@ -355,14 +311,6 @@ describe('A watch', () => {
     table.hold(update('b', { incarnation: 6, state: 'failed' }), at(0))
     table.setVerdict(entry, 'gone')
     table.forgetFailed('b')
-    expect(told).toEqual([
-      'a - -> 1',
-      'a gone -> alive',
-      'b - -> 5',
-      'b gone -> alive',
-      'b 5 -> 6',
-      'b alive -> gone',
-      'b forgotten',
-    ])
+    expect(told).toEqual(['a - -> 1', 'a gone -> alive', 'b - -> 5', 'b gone -> alive', 'b 5 -> 6', 'b alive -> gone', 'b forgotten'])
   })
 })

@@ -11,11 +11,7 @@ const PEERS = ['b', 'c', 'd', 'e', 'f', 'g']
 
 /** Without what would interfere: times that adapt, and local health. */
 function having(changes: Partial<ProfileSettings>, rules: Partial<Rules> = {}): Settings {
-  return {
-    ...FULL,
-    ...changes,
-    rules: { ...FULL.rules, localHealthMax: 0, earlyHelp: false, refusals: false, ...rules },
-  }
+  return { ...FULL, ...changes, rules: { ...FULL.rules, localHealthMax: 0, earlyHelp: false, refusals: false, ...rules } }
 }
 
 /** When a member sent packets of a kind, counted from the first. */
@@ -48,8 +44,7 @@ function flooded(settings: Settings, news: number, forMs: number): Member {
 /** Milliseconds from the first ping to the first ping-req. */
 function untilHelpers(settings: Settings): number {
   const { sent } = alone(settings, 3000)
-  const first = (kind: MessageKind): number =>
-    sent.find(({ packet: { message } }) => message.kind === kind)?.atMs ?? NaN
+  const first = (kind: MessageKind): number => sent.find(({ packet: { message } }) => message.kind === kind)?.atMs ?? NaN
   return Math.round(first('ping-req') - first('ping'))
 }
 
@@ -65,10 +60,7 @@ function helloTimes(settings: Settings): readonly number[] {
   const world = new World()
   world.start('a', { settings, seeds: [addressOf('silent')] })
   world.run(2000)
-  return world.sent
-    .filter(({ packet: { message } }) => message.kind === 'hello')
-    .map(({ atMs }) => atMs)
-    .slice(0, 3)
+  return world.sent.filter(({ packet: { message } }) => message.kind === 'hello').map(({ atMs }) => atMs).slice(0, 3)
 }
 
 function seeksWithin(settings: Settings, forMs: number): number {
@@ -80,15 +72,7 @@ function seeksWithin(settings: Settings, forMs: number): number {
 }
 
 function isDue(settings: Settings, sinceRepairMs: number): boolean {
-  const state = {
-    settings,
-    members: 10,
-    eagerSince: at(0),
-    repairedAt: at(100_000 - sinceRepairMs),
-    changesFast: false,
-    fruitless: 0,
-    apart: 0,
-  }
+  const state = { settings, members: 10, eagerSince: at(0), repairedAt: at(100_000 - sinceRepairMs), changesFast: false, fruitless: 0, apart: 0 }
   return repairIsDue({ sum: 1, count: 9, quietMs: 0 }, { sum: 2, count: 9, quietMs: 0 }, state, at(100_000))
 }
 
@@ -96,10 +80,7 @@ function isDue(settings: Settings, sinceRepairMs: number): boolean {
 const EFFECTS: { readonly [Name in keyof ProfileSettings]: () => void } = {
   probeIntervalMs() {
     const pings = (probeIntervalMs: number): number => {
-      const member = new Member(
-        { ...having({ probeIntervalMs, probeTimeoutMs: 100 }), rules: { ...ALL_RULES, ring: false } },
-        ...PEERS,
-      )
+      const member = new Member({ ...having({ probeIntervalMs, probeTimeoutMs: 100 }), rules: { ...ALL_RULES, ring: false } }, ...PEERS)
       member.sent.length = 0
       member.run(10_000)
       return times(member, 'ping').length
@@ -117,28 +98,23 @@ const EFFECTS: { readonly [Name in keyof ProfileSettings]: () => void } = {
     expect([helpers(3), helpers(1), helpers(0)]).toEqual([3, 1, 0])
   },
   suspicionFactor() {
-    const lasts = (suspicionFactor: number): number =>
-      untilFailed(having({ suspicionFactor }, { suspicionsShrink: false, witnesses: 0, lastQuestion: false }))
+    const lasts = (suspicionFactor: number): number => untilFailed(having({ suspicionFactor }, { suspicionsShrink: false, witnesses: 0, lastQuestion: false }))
     expect([lasts(2), lasts(5)]).toEqual([2000, 5000])
   },
   gossipPerSecond() {
-    const packets = (gossipPerSecond: number): number =>
-      times(flooded(having({ gossipPerSecond, gossipBurst: 3 }), 40, 1000), 'gossip').length
+    const packets = (gossipPerSecond: number): number => times(flooded(having({ gossipPerSecond, gossipBurst: 3 }), 40, 1000), 'gossip').length
     expect(packets(60)).toBeGreaterThan(2 * packets(20))
   },
   gossipBurst() {
-    const atOnce = (gossipBurst: number): number =>
-      times(flooded(having({ gossipBurst, gossipPerSecond: 1 }), 40, 900), 'gossip').length
+    const atOnce = (gossipBurst: number): number => times(flooded(having({ gossipBurst, gossipPerSecond: 1 }), 40, 900), 'gossip').length
     expect([atOnce(18), atOnce(6)]).toEqual([18, 6])
   },
   gossipFanOut() {
-    const inARound = (gossipFanOut: number): number =>
-      times(flooded(having({ gossipFanOut }), 1, 30), 'gossip').filter((ms) => ms === 0).length
+    const inARound = (gossipFanOut: number): number => times(flooded(having({ gossipFanOut }), 1, 30), 'gossip').filter((ms) => ms === 0).length
     expect([inARound(3), inARound(1)]).toEqual([3, 1])
   },
   gossipSpacingMs() {
-    const spacing = (gossipSpacingMs: number): number | undefined =>
-      times(flooded(having({ gossipSpacingMs }), 1, 400), 'gossip').find((ms) => ms > 0)
+    const spacing = (gossipSpacingMs: number): number | undefined => times(flooded(having({ gossipSpacingMs }), 1, 400), 'gossip').find((ms) => ms > 0)
     expect([spacing(20), spacing(100)]).toEqual([20, 100])
   },
   updateLifetimeMs() {
@@ -155,10 +131,7 @@ const EFFECTS: { readonly [Name in keyof ProfileSettings]: () => void } = {
     expect([30_000, 10_000].map((seedIntervalMs) => seeksWithin(having({ seedIntervalMs }), 100_000))).toEqual([6, 12])
   },
   requestTimeoutMs() {
-    expect([250, 100].map((requestTimeoutMs) => helloTimes(having({ requestTimeoutMs })))).toEqual([
-      [0, 250, 750],
-      [0, 100, 300],
-    ])
+    expect([250, 100].map((requestTimeoutMs) => helloTimes(having({ requestTimeoutMs })))).toEqual([[0, 250, 750], [0, 100, 300]])
   },
   repairIntervalMs() {
     expect([30_000, 5000].map((repairIntervalMs) => isDue(having({ repairIntervalMs }), 6000))).toEqual([false, true])

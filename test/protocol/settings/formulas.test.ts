@@ -1,11 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import {
-  bucketedSpreadMs,
-  convergenceMs,
-  quietBeforeRepairMs,
-  spreadMs,
-  suspicionSpan,
-  updateSends,
+  bucketedSpreadMs, convergenceMs, quietBeforeRepairMs, spreadMs, suspicionSpan, updateSends,
 } from '../../../src/protocol/settings/formulas.ts'
 import { profileSettings, SETTING_RULES } from '../../../src/protocol/settings/settings.ts'
 import { FULL, LAN } from '../support.ts'
@@ -40,11 +35,7 @@ describe('The formulas', () => {
 
   it('never fall when a cluster grows', () => {
     for (let members = 1; members < 3000; members++) {
-      for (const bound of [
-        (n: number) => updateSends(n),
-        (n: number) => spreadMs(LAN, n),
-        (n: number) => suspicionSpan(LAN, n).leastMs,
-      ]) {
+      for (const bound of [(n: number) => updateSends(n), (n: number) => spreadMs(LAN, n), (n: number) => suspicionSpan(LAN, n).leastMs]) {
         expect(bound(members + 1)).toBeGreaterThanOrEqual(bound(members))
       }
     }

@@ -1,12 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { number, problemsOf } from '../../../src/checks.ts'
-import {
-  PROFILES,
-  profileSettings,
-  SETTING_NAMES,
-  SETTING_RULES,
-  settingConflicts,
-} from '../../../src/protocol/settings/settings.ts'
+import { PROFILES, profileSettings, SETTING_NAMES, SETTING_RULES, settingConflicts } from '../../../src/protocol/settings/settings.ts'
 import { LAN } from '../support.ts'
 
 describe.each(PROFILES)('The profile %s', (profile) => {
@@ -14,8 +8,7 @@ describe.each(PROFILES)('The profile %s', (profile) => {
 
   it('gives each setting a value that may be written', () => {
     expect(Object.keys(settings).sort()).toEqual([...SETTING_NAMES, 'rules'].sort())
-    for (const name of SETTING_NAMES)
-      expect([name, problemsOf(settings[name], number(SETTING_RULES[name]))]).toEqual([name, []])
+    for (const name of SETTING_NAMES) expect([name, problemsOf(settings[name], number(SETTING_RULES[name]))]).toEqual([name, []])
   })
 
   it('has no two settings that contradict each other', () => {
@@ -26,8 +19,6 @@ describe.each(PROFILES)('The profile %s', (profile) => {
 describe('Settings between each other', () => {
   it('leave helpers the rest of the interval: a timeout as long as the interval is refused with both numbers', () => {
     expect(settingConflicts({ ...LAN, probeIntervalMs: 500, probeTimeoutMs: 499 })).toEqual([])
-    expect(settingConflicts({ ...LAN, probeIntervalMs: 500, probeTimeoutMs: 500 })).toEqual([
-      expect.stringMatching(/\(500\).*\(500\)/),
-    ])
+    expect(settingConflicts({ ...LAN, probeIntervalMs: 500, probeTimeoutMs: 500 })).toEqual([expect.stringMatching(/\(500\).*\(500\)/)])
   })
 })

@@ -26,76 +26,32 @@ interface Row {
 
 const ROWS: readonly Row[] = [
   {
-    held: 'alive, and it is silent',
-    before: [],
-    failed: ['c', 1],
-    answers: false,
-    askedWith: 'c failed 1',
-    events: [
-      [1000, 'suspect c'],
-      [1000 + LEAST_MS, 'leave c (failed)'],
-    ],
-    holds: 'c failed 1',
+    held: 'alive, and it is silent', before: [], failed: ['c', 1], answers: false,
+    askedWith: 'c failed 1', events: [[1000, 'suspect c'], [1000 + LEAST_MS, 'leave c (failed)']], holds: 'c failed 1',
   },
   {
-    held: 'alive, and it answers: it was told, and raises',
-    before: [],
-    failed: ['c', 1],
-    answers: true,
-    askedWith: 'c failed 1',
-    events: [],
-    holds: 'c alive 2',
+    held: 'alive, and it answers: it was told, and raises', before: [], failed: ['c', 1], answers: true,
+    askedWith: 'c failed 1', events: [], holds: 'c alive 2',
   },
   {
-    held: 'suspect for less than the minimum',
-    before: [[{ state: 'suspect' }, 1000]],
-    failed: ['c', 1],
-    answers: false,
-    askedWith: undefined,
-    events: [[LEAST_MS - 1000, 'leave c (failed)']],
-    holds: 'c failed 1',
+    held: 'suspect for less than the minimum', before: [[{ state: 'suspect' }, 1000]], failed: ['c', 1], answers: false,
+    askedWith: undefined, events: [[LEAST_MS - 1000, 'leave c (failed)']], holds: 'c failed 1',
   },
   {
-    held: 'suspect for longer',
-    before: [[{ state: 'suspect' }, LEAST_MS + 1]],
-    failed: ['c', 1],
-    answers: false,
-    askedWith: undefined,
-    events: [[0, 'leave c (failed)']],
-    holds: 'c failed 1',
+    held: 'suspect for longer', before: [[{ state: 'suspect' }, LEAST_MS + 1]], failed: ['c', 1], answers: false,
+    askedWith: undefined, events: [[0, 'leave c (failed)']], holds: 'c failed 1',
   },
   {
-    held: 'gone, with a lower number',
-    before: [
-      [{ state: 'suspect' }, LEAST_MS + 1],
-      [{ state: 'failed' }, 100],
-    ],
-    failed: ['c', 7],
-    answers: false,
-    askedWith: undefined,
-    events: [],
-    holds: 'c failed 7',
+    held: 'gone, with a lower number', before: [[{ state: 'suspect' }, LEAST_MS + 1], [{ state: 'failed' }, 100]], failed: ['c', 7], answers: false,
+    askedWith: undefined, events: [], holds: 'c failed 7',
   },
   {
-    held: 'unknown',
-    before: [],
-    failed: ['nobody', 1],
-    answers: false,
-    askedWith: undefined,
-    events: [],
-    holds: 'nobody failed 1',
+    held: 'unknown', before: [], failed: ['nobody', 1], answers: false,
+    askedWith: undefined, events: [], holds: 'nobody failed 1',
   },
   {
-    held: 'myself',
-    before: [],
-    failed: ['a', 5],
-    answers: false,
-    askedWith: undefined,
-    events: [
-      [0, 'removed'],
-      [0, 'self alive 6'],
-    ],
-    holds: 'a alive 6',
+    held: 'myself', before: [], failed: ['a', 5], answers: false,
+    askedWith: undefined, events: [[0, 'removed'], [0, 'self alive 6']], holds: 'a alive 6',
   },
 ]
 
@@ -104,9 +60,7 @@ function answerAbout(member: Member, name: string): string | undefined {
   member.sent.length = 0
   member.hear(packet(claim('e'), GOSSIP, update(name, { incarnation: 0, life: name === 'a' ? 0xa : 1 })))
   member.run(100)
-  const told = member.sent
-    .filter(({ to }) => to.port === claim('e').address.port)
-    .flatMap(({ packet: { updates } }) => readUpdates(updates))
+  const told = member.sent.filter(({ to }) => to.port === claim('e').address.port).flatMap(({ packet: { updates } }) => readUpdates(updates))
   return told.map((each) => words(each.claim)).find((each) => each.startsWith(`${name} `))
 }
 
@@ -134,24 +88,16 @@ describe('C6 A failure that others declare, of one who is held here as', () => {
 
   it('alive, ten of them: two are asked at once, and two a second from then on', () => {
     const names = Array.from({ length: 10 }, (_, index) => `n${index}`)
-    const member = new Member(
-      { ...SETTINGS, indirectProbes: 0, rules: { ...SETTINGS.rules, asksMore: false } },
-      'b',
-      ...names,
-    )
+    const member = new Member({ ...SETTINGS, indirectProbes: 0, rules: { ...SETTINGS.rules, asksMore: false } }, 'b', ...names)
     for (const name of names) member.answering.delete(name)
     member.sent.length = 0
     const startMs = member.nowMs
     member.gossip('b', ...names.map((name) => update(name, { state: 'failed' })))
     member.run(5000)
-    const askedMs = names
-      .map((name) => (member.pingsTo(name)[0]?.atMs ?? Infinity) - startMs)
-      .sort((one, other) => one - other)
+    const askedMs = names.map((name) => (member.pingsTo(name)[0]?.atMs ?? Infinity) - startMs).sort((one, other) => one - other)
     expect(askedMs.slice(0, 2)).toEqual([0, 0])
     // The rounds go on meanwhile, and each may ask one of them in its turn.
-    expect(askedMs.filter((askedAtMs, index) => index + 1 > 2 + (2 * askedAtMs) / 1000 + 1 + askedAtMs / 1000)).toEqual(
-      [],
-    )
+    expect(askedMs.filter((askedAtMs, index) => index + 1 > 2 + (2 * askedAtMs) / 1000 + 1 + askedAtMs / 1000)).toEqual([])
     expect(askedMs.at(-1)).toBeLessThanOrEqual(4000)
   })
 })

@@ -37,18 +37,7 @@ interface Row {
   readonly joins: boolean
 }
 
-const NOTHING = {
-  leapMs: 0,
-  stalls: 0,
-  movesMs: 0,
-  lastsMs: 0,
-  voids: false,
-  health: 0,
-  asked: 0,
-  tells: 'all',
-  mends: false,
-  joins: false,
-} as const
+const NOTHING = { leapMs: 0, stalls: 0, movesMs: 0, lastsMs: 0, voids: false, health: 0, asked: 0, tells: 'all', mends: false, joins: false } as const
 const STALL = { ...NOTHING, stalls: 1, voids: true, health: 1 } as const
 const LONG = { ...STALL, asked: 3, tells: 'its own', lastsMs: REFUTATION_MS, mends: true } as const
 
@@ -155,14 +144,10 @@ function check(rows: readonly Row[]): void {
   it.each(rows)(`${title}: it joins anew, mends the next difference, or does neither`, (row) => {
     const member = resting()
     wakeLate(member, row)
-    expect([member.engine.counters.absences, hellos(member)]).toEqual(
-      row.joins ? [1, ['join', 'join', 'join']] : [0, []],
-    )
+    expect([member.engine.counters.absences, hellos(member)]).toEqual(row.joins ? [1, ['join', 'join', 'join']] : [0, []])
     if (row.joins) return
     const { target, sequence } = nextPing(member)
-    member.hear(
-      packet(claim(target), { kind: 'ack', sequence, relayed: undefined, digest: { ...NO_DIGEST, sum: 1, count: 9 } }),
-    )
+    member.hear(packet(claim(target), { kind: 'ack', sequence, relayed: undefined, digest: { ...NO_DIGEST, sum: 1, count: 9 } }))
     expect(hellos(member)).toEqual(row.mends ? ['repair'] : [])
   })
 }

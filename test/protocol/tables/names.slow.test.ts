@@ -21,13 +21,7 @@ class Scene {
 
   /** A process named `x`. */
   x(address: Address, incarnation: number, life?: number, seed: Process = this.seed): Process {
-    return this.world.start('x', {
-      settings: FULL,
-      address,
-      incarnation,
-      seeds: [seed.address],
-      ...(life === undefined ? {} : { life }),
-    })
+    return this.world.start('x', { settings: FULL, address, incarnation, seeds: [seed.address], ...(life === undefined ? {} : { life }) })
   }
 
   held(): Process {
@@ -118,124 +112,52 @@ const REPLACED = ['leave x (replaced)', 'join x'] as const
 
 const ROWS: readonly Row[] = [
   {
-    rule: 'N2',
-    held: 'by nobody',
-    before: () => {},
-    comes: (scene) => scene.x(ELSEWHERE, 1),
-    comer: 1,
-    holder: 'gone',
-    decided: AT_ONCE,
-    others: ['join x'],
+    rule: 'N2', held: 'by nobody', before: () => {},
+    comes: (scene) => scene.x(ELSEWHERE, 1), comer: 1, holder: 'gone', decided: AT_ONCE, others: ['join x'],
   },
   {
-    rule: 'N2',
-    held: 'by one that left',
-    before: (scene) => scene.left(),
-    comes: (scene) => scene.x(ELSEWHERE, 1),
-    comer: 3000,
-    holder: 'gone',
-    decided: AT_ONCE,
-    others: ['join x'],
+    rule: 'N2', held: 'by one that left', before: (scene) => scene.left(),
+    comes: (scene) => scene.x(ELSEWHERE, 1), comer: 3000, holder: 'gone', decided: AT_ONCE, others: ['join x'],
   },
   {
-    rule: 'N2',
-    held: 'by one that failed',
-    before: (scene) => scene.failed(),
-    comes: (scene) => scene.x(ELSEWHERE, 1),
-    comer: 3000,
-    holder: 'gone',
-    decided: AT_ONCE,
-    others: ['join x'],
+    rule: 'N2', held: 'by one that failed', before: (scene) => scene.failed(),
+    comes: (scene) => scene.x(ELSEWHERE, 1), comer: 3000, holder: 'gone', decided: AT_ONCE, others: ['join x'],
   },
   {
-    rule: 'N2',
-    held: 'by another life at the same address, as far as others know',
-    before: (scene) => scene.crashed(),
-    comes: (scene) => scene.x(HERE, 1),
-    comer: 2001,
-    holder: 'gone',
-    decided: AT_ONCE,
-    others: REPLACED,
+    rule: 'N2', held: 'by another life at the same address, as far as others know', before: (scene) => scene.crashed(),
+    comes: (scene) => scene.x(HERE, 1), comer: 2001, holder: 'gone', decided: AT_ONCE, others: REPLACED,
   },
   {
-    rule: 'N3',
-    held: 'by another life elsewhere that answers',
-    before: (scene) => scene.held(),
-    comes: (scene) => scene.x(ELSEWHERE, 5000),
-    comer: 'ends',
-    holder: 2000,
-    decided: AT_ONCE,
-    others: [],
+    rule: 'N3', held: 'by another life elsewhere that answers', before: (scene) => scene.held(),
+    comes: (scene) => scene.x(ELSEWHERE, 5000), comer: 'ends', holder: 2000, decided: AT_ONCE, others: [],
   },
   {
-    rule: 'N3',
-    held: 'by another life elsewhere that is silent',
-    before: (scene) => scene.crashed(),
-    comes: (scene) => scene.x(ELSEWHERE, 1),
-    comer: 3000,
-    holder: 'gone',
-    decided: [1000, 1030],
-    others: REPLACED,
+    rule: 'N3', held: 'by another life elsewhere that is silent', before: (scene) => scene.crashed(),
+    comes: (scene) => scene.x(ELSEWHERE, 1), comer: 3000, holder: 'gone', decided: [1000, 1030], others: REPLACED,
   },
   {
-    rule: 'N3',
-    held: 'by another life elsewhere, where another process says that it is not the one',
-    before: (scene) => scene.succeeded(),
-    comes: (scene) => scene.x(ELSEWHERE, 1),
-    comer: 3000,
-    holder: 'gone',
-    decided: AT_ONCE,
-    others: REPLACED,
+    rule: 'N3', held: 'by another life elsewhere, where another process says that it is not the one', before: (scene) => scene.succeeded(),
+    comes: (scene) => scene.x(ELSEWHERE, 1), comer: 3000, holder: 'gone', decided: AT_ONCE, others: REPLACED,
   },
   {
-    rule: 'N3',
-    held: 'by another life elsewhere, whose machine refuses',
-    before: (scene) => scene.crashed(),
-    comes: (scene) => scene.refusing(scene.x(ELSEWHERE, 1)),
-    comer: 3000,
-    holder: 'gone',
-    decided: [200, 230],
-    others: REPLACED,
+    rule: 'N3', held: 'by another life elsewhere, whose machine refuses', before: (scene) => scene.crashed(),
+    comes: (scene) => scene.refusing(scene.x(ELSEWHERE, 1)), comer: 3000, holder: 'gone', decided: [200, 230], others: REPLACED,
   },
   {
-    rule: 'N7',
-    held: 'by the same life elsewhere, below',
-    before: (scene) => scene.crashed(),
-    comes: (scene) => scene.x(ELSEWHERE, 2001, LIFE),
-    comer: 2001,
-    holder: 'gone',
-    decided: AT_ONCE,
-    others: ['update x'],
+    rule: 'N7', held: 'by the same life elsewhere, below', before: (scene) => scene.crashed(),
+    comes: (scene) => scene.x(ELSEWHERE, 2001, LIFE), comer: 2001, holder: 'gone', decided: AT_ONCE, others: ['update x'],
   },
   {
-    rule: 'N6',
-    held: 'by the same life elsewhere, with the same number and other contents',
-    before: (scene) => scene.held(),
-    comes: (scene) => scene.x(ELSEWHERE, 2000, LIFE),
-    comer: 'ends',
-    holder: 3001,
-    decided: AFTER_TWO_PROBES,
-    others: [...REPLACED, ...REPLACED],
+    rule: 'N6', held: 'by the same life elsewhere, with the same number and other contents', before: (scene) => scene.held(),
+    comes: (scene) => scene.x(ELSEWHERE, 2000, LIFE), comer: 'ends', holder: 3001, decided: AFTER_TWO_PROBES, others: [...REPLACED, ...REPLACED],
   },
   {
-    rule: 'N5',
-    held: 'on both sides of a partition, first by the one that was there',
-    before: (scene) => scene.held(),
-    comes: (scene) => scene.meeting(5000),
-    comer: 5000,
-    holder: 6000,
-    decided: AT_ONCE,
-    others: [...REPLACED, ...REPLACED],
+    rule: 'N5', held: 'on both sides of a partition, first by the one that was there', before: (scene) => scene.held(),
+    comes: (scene) => scene.meeting(5000), comer: 5000, holder: 6000, decided: AT_ONCE, others: [...REPLACED, ...REPLACED],
   },
   {
-    rule: 'N5',
-    held: 'on both sides of a partition, first by the one that comes',
-    before: (scene) => scene.held(),
-    comes: (scene) => scene.meeting(1000),
-    comer: 3000,
-    holder: 2000,
-    decided: AT_ONCE,
-    others: REPLACED,
+    rule: 'N5', held: 'on both sides of a partition, first by the one that comes', before: (scene) => scene.held(),
+    comes: (scene) => scene.meeting(1000), comer: 3000, holder: 2000, decided: AT_ONCE, others: REPLACED,
   },
 ]
 
@@ -251,10 +173,8 @@ function play({ before, comes, comer, holder, decided, others }: Row): void {
   const fate = (process: Process | undefined): number | string =>
     process === undefined ? 'gone' : process.story.includes('conflict x') ? 'ends' : process.engine.self.incarnation
   expect([fate(came), fate(held)]).toEqual([comer, holder])
-  const told = (type: 'joined' | 'conflict'): readonly number[] =>
-    [came, ...(held === undefined ? [] : [held])].flatMap(({ log }) =>
-      log.filter(({ atMs, event }) => atMs >= beganMs && event.type === type).map(({ atMs }) => atMs - beganMs),
-    )
+  const told = (type: 'joined' | 'conflict'): readonly number[] => [came, ...(held === undefined ? [] : [held])]
+    .flatMap(({ log }) => log.filter(({ atMs, event }) => atMs >= beganMs && event.type === type).map(({ atMs }) => atMs - beganMs))
   const [decidedMs] = [...told('conflict'), ...told('joined')]
   expect(decidedMs).toBeGreaterThanOrEqual(decided[0])
   expect(decidedMs).toBeLessThanOrEqual(decided[1])

@@ -13,22 +13,16 @@ const positive = fc.double({ min: Number.MIN_VALUE, max: Number.MAX_VALUE, noNaN
 
 describe('The logarithms', () => {
   it('are those of Math but for the last bit', () => {
-    fc.assert(
-      fc.property(positive, (value) => {
-        expectClose(naturalLogarithm(value), Math.log(value))
-      }),
-    )
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 100_000 }), (size) => {
-        expectClose(naturalLogarithm(size), Math.log(size))
-        expectClose(decimalLogarithm(size), Math.log10(size))
-      }),
-    )
-    fc.assert(
-      fc.property(fc.double({ min: 0.5, max: 2, noNaN: true }), (value) => {
-        expectClose(naturalLogarithm(value), Math.log(value))
-      }),
-    )
+    fc.assert(fc.property(positive, (value) => {
+      expectClose(naturalLogarithm(value), Math.log(value))
+    }))
+    fc.assert(fc.property(fc.integer({ min: 1, max: 100_000 }), (size) => {
+      expectClose(naturalLogarithm(size), Math.log(size))
+      expectClose(decimalLogarithm(size), Math.log10(size))
+    }))
+    fc.assert(fc.property(fc.double({ min: 0.5, max: 2, noNaN: true }), (value) => {
+      expectClose(naturalLogarithm(value), Math.log(value))
+    }))
   })
 
   it('are exact where they are whole', () => {
@@ -38,9 +32,7 @@ describe('The logarithms', () => {
 
   it('rise with their numbers around each power of two, where their parts are put together', () => {
     for (let power = 1; power <= 0x1_0000; power *= 2) {
-      const [below, at, above] = [power * (1 - Number.EPSILON), power, power * (1 + Number.EPSILON)].map(
-        naturalLogarithm,
-      )
+      const [below, at, above] = [power * (1 - Number.EPSILON), power, power * (1 + Number.EPSILON)].map(naturalLogarithm)
       expect((below as number) <= (at as number) && (at as number) <= (above as number), `${power}`).toBe(true)
     }
   })
@@ -55,16 +47,12 @@ describe('The logarithms', () => {
 
 describe('The exponential function', () => {
   it('is that of Math but for the last bit', () => {
-    fc.assert(
-      fc.property(fc.double({ min: -700, max: 709.7, noNaN: true }), (exponent) => {
-        expectClose(exponential(exponent), Math.exp(exponent))
-      }),
-    )
-    fc.assert(
-      fc.property(fc.double({ min: -2, max: 2, noNaN: true }), (exponent) => {
-        expectClose(exponential(exponent), Math.exp(exponent))
-      }),
-    )
+    fc.assert(fc.property(fc.double({ min: -700, max: 709.7, noNaN: true }), (exponent) => {
+      expectClose(exponential(exponent), Math.exp(exponent))
+    }))
+    fc.assert(fc.property(fc.double({ min: -2, max: 2, noNaN: true }), (exponent) => {
+      expectClose(exponential(exponent), Math.exp(exponent))
+    }))
     expect(exponential(0)).toBe(1)
   })
 
@@ -74,25 +62,14 @@ describe('The exponential function', () => {
   })
 
   it('undoes the logarithm', () => {
-    fc.assert(
-      fc.property(fc.double({ min: 1e-6, max: 1e6, noNaN: true }), (value) => {
-        expect(Math.abs(exponential(naturalLogarithm(value)) / value - 1)).toBeLessThan(1e-14)
-      }),
-    )
+    fc.assert(fc.property(fc.double({ min: 1e-6, max: 1e6, noNaN: true }), (value) => {
+      expect(Math.abs(exponential(naturalLogarithm(value)) / value - 1)).toBeLessThan(1e-14)
+    }))
   })
 })
 
 describe('A power', () => {
-  it.each([
-    [2, 0, 1],
-    [2, 1, 2],
-    [2, 10, 1024],
-    [3, 5, 243],
-    [0, 0, 1],
-    [0, 3, 0],
-    [1, 1_000_000, 1],
-    [-2, 3, -8],
-  ])('%d to %d is %d', (base, exponent, result) => {
+  it.each([[2, 0, 1], [2, 1, 2], [2, 10, 1024], [3, 5, 243], [0, 0, 1], [0, 3, 0], [1, 1_000_000, 1], [-2, 3, -8]])('%d to %d is %d', (base, exponent, result) => {
     expect(power(base, exponent)).toBe(result)
   })
 

@@ -42,59 +42,50 @@ describe('A token bucket', () => {
 
   it('has a token at the very instant that it told, on a clock of any age', () => {
     const pauses = fc.array(fc.double({ min: 0, max: 50, noNaN: true }))
-    fc.assert(
-      fc.property(rates, bursts, beginnings, pauses, (rate, burst, beginning, waits) => {
-        const bucket = new TokenBucket(rate, burst, at(beginning))
-        let now = beginning
-        for (const wait of waits) {
-          now += wait
-          takeAll(bucket, now)
-          const ready = bucket.readyAt(at(now))
-          expect(ready).toBeGreaterThan(now)
-          expect(bucket.take(ready)).toBe(true)
-          now = ready
-        }
-      }),
-    )
+    fc.assert(fc.property(rates, bursts, beginnings, pauses, (rate, burst, beginning, waits) => {
+      const bucket = new TokenBucket(rate, burst, at(beginning))
+      let now = beginning
+      for (const wait of waits) {
+        now += wait
+        takeAll(bucket, now)
+        const ready = bucket.readyAt(at(now))
+        expect(ready).toBeGreaterThan(now)
+        expect(bucket.take(ready)).toBe(true)
+        now = ready
+      }
+    }))
   })
 
   it('counts as many as it gives, up to the number asked about', () => {
     const waits = fc.array(fc.double({ min: 0, max: 300, noNaN: true }))
-    fc.assert(
-      fc.property(rates, bursts, beginnings, waits, fc.nat(50), (rate, burst, beginning, all, most) => {
-        const bucket = new TokenBucket(rate, burst, at(beginning))
-        let now = beginning
-        for (const wait of all) {
-          now += wait
-          const counted = [bucket.count(most, at(now)), bucket.count(Infinity, at(now))]
-          const given = takeAll(bucket, now)
-          expect(counted).toEqual([Math.min(most, given), given])
-        }
-      }),
-    )
+    fc.assert(fc.property(rates, bursts, beginnings, waits, fc.nat(50), (rate, burst, beginning, all, most) => {
+      const bucket = new TokenBucket(rate, burst, at(beginning))
+      let now = beginning
+      for (const wait of all) {
+        now += wait
+        const counted = [bucket.count(most, at(now)), bucket.count(Infinity, at(now))]
+        const given = takeAll(bucket, now)
+        expect(counted).toEqual([Math.min(most, given), given])
+      }
+    }))
   })
 
   it('gives in no window of time more than its burst and what it gains meanwhile', () => {
-    const waits = fc.array(fc.oneof(fc.constant(0), fc.double({ min: 0, max: 300, noNaN: true })), {
-      maxLength: 60,
-      size: 'max',
-    })
-    fc.assert(
-      fc.property(rates, bursts, beginnings, waits, (rate, burst, beginning, all) => {
-        const bucket = new TokenBucket(rate, burst, at(beginning))
-        let now = beginning
-        const taken: number[] = []
-        for (const wait of all) {
-          now += wait
-          if (bucket.take(at(now))) taken.push(now)
+    const waits = fc.array(fc.oneof(fc.constant(0), fc.double({ min: 0, max: 300, noNaN: true })), { maxLength: 60, size: 'max' })
+    fc.assert(fc.property(rates, bursts, beginnings, waits, (rate, burst, beginning, all) => {
+      const bucket = new TokenBucket(rate, burst, at(beginning))
+      let now = beginning
+      const taken: number[] = []
+      for (const wait of all) {
+        now += wait
+        if (bucket.take(at(now))) taken.push(now)
+      }
+      for (const [first, since] of taken.entries()) {
+        for (let last = first; last < taken.length; last++) {
+          const length = (taken[last] as number) - since
+          expect(last - first + 1).toBeLessThanOrEqual(burst + (rate * length) / 1000 + ROUNDING)
         }
-        for (const [first, since] of taken.entries()) {
-          for (let last = first; last < taken.length; last++) {
-            const length = (taken[last] as number) - since
-            expect(last - first + 1).toBeLessThanOrEqual(burst + (rate * length) / 1000 + ROUNDING)
-          }
-        }
-      }),
-    )
+      }
+    }))
   })
 })

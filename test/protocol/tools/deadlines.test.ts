@@ -50,62 +50,38 @@ function step(text: string, run: (model: Model, real: Deadlines<string>) => void
 const keys = fc.constantFrom(...'abcdefghijkl')
 const instants = fc.nat(30)
 
-const steps: fc.Arbitrary<Iterable<Step>> = fc.commands(
-  [
-    fc.tuple(keys, instants).map(([key, atMs]) =>
-      step(`set ${key} ${atMs}`, ({ list }, real) => {
-        list.set(key, atMs)
-        real.set(key, at(atMs))
-      }),
-    ),
-    fc.tuple(keys, instants).map(([key, atMs]) =>
-      step(`set ${key} ${atMs} 40 times`, ({ list }, real) => {
-        for (let times = 0; times < 40; times++) {
-          list.set(key, atMs)
-          real.set(key, at(atMs))
-        }
-      }),
-    ),
-    keys.map((key) =>
-      step(`delete ${key}`, ({ list }, real) => {
-        list.delete(key)
-        real.delete(key)
-      }),
-    ),
-    instants.map((nowMs) =>
-      step(`take at ${nowMs}`, ({ list }, real) => {
-        expect(real.takeDue(at(nowMs))).toBe(list.takeDue(nowMs))
-      }),
-    ),
-  ],
-  { maxCommands: 120, size: 'max' },
-)
+const steps: fc.Arbitrary<Iterable<Step>> = fc.commands([
+  fc.tuple(keys, instants).map(([key, atMs]) => step(`set ${key} ${atMs}`, ({ list }, real) => {
+    list.set(key, atMs)
+    real.set(key, at(atMs))
+  })),
+  fc.tuple(keys, instants).map(([key, atMs]) => step(`set ${key} ${atMs} 40 times`, ({ list }, real) => {
+    for (let times = 0; times < 40; times++) {
+      list.set(key, atMs)
+      real.set(key, at(atMs))
+    }
+  })),
+  keys.map((key) => step(`delete ${key}`, ({ list }, real) => {
+    list.delete(key)
+    real.delete(key)
+  })),
+  instants.map((nowMs) => step(`take at ${nowMs}`, ({ list }, real) => {
+    expect(real.takeDue(at(nowMs))).toBe(list.takeDue(nowMs))
+  })),
+], { maxCommands: 120, size: 'max' })
 
 describe('Deadlines', () => {
   it('are like a list sorted by instant, then by when they were set', () => {
-    fc.assert(
-      fc.property(steps, (commands) => {
-        fc.modelRun(() => ({ model: { list: new SortedList() }, real: new Deadlines<string>() }), commands)
-      }),
-    )
+    fc.assert(fc.property(steps, (commands) => {
+      fc.modelRun(() => ({ model: { list: new SortedList() }, real: new Deadlines<string>() }), commands)
+    }))
   })
 
   it('come one by one, the earliest first', () => {
     const deadlines = new Deadlines<string>()
-    const all = [
-      ['late', 3],
-      ['early', 1],
-      ['middle', 2],
-      ['also early', 1],
-    ] as const
+    const all = [['late', 3], ['early', 1], ['middle', 2], ['also early', 1]] as const
     for (const [key, atMs] of all) deadlines.set(key, at(atMs))
-    expect([1, 1, 1, 2, 3].map((nowMs) => deadlines.takeDue(at(nowMs)))).toEqual([
-      'early',
-      'also early',
-      undefined,
-      'middle',
-      'late',
-    ])
+    expect([1, 1, 1, 2, 3].map((nowMs) => deadlines.takeDue(at(nowMs)))).toEqual(['early', 'also early', undefined, 'middle', 'late'])
   })
 
   it('that are set anew come at their new time alone', () => {

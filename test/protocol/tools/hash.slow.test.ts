@@ -15,17 +15,14 @@ function hashInWholeNumbers(text: string, seed: number): number {
 
 describe('The hash of a text', () => {
   it('is what its definition says, for any text and seed', () => {
-    fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), fc.nat(0xffff_ffff), (text, seed) => {
-        expect(hashText(text, seed)).toBe(hashInWholeNumbers(text, seed))
-      }),
-    )
+    fc.assert(fc.property(fc.string({ unit: 'binary' }), fc.nat(0xffff_ffff), (text, seed) => {
+      expect(hashText(text, seed)).toBe(hashInWholeNumbers(text, seed))
+    }))
   })
 
   it('never changes: members of different versions compare sums of it', () => {
-    expect(['', 'a', 'm0', 'zwölf', '🙂'].map((text) => hashText(text))).toEqual([
-      2872998923, 444641715, 2525538378, 160360259, 2208423841,
-    ])
+    expect(['', 'a', 'm0', 'zwölf', '🙂'].map((text) => hashText(text)))
+      .toEqual([2872998923, 444641715, 2525538378, 160360259, 2208423841])
   })
 
   it('spreads names that begin alike evenly', () => {

@@ -25,12 +25,10 @@ function expectFair(counts: ReadonlyMap<string, number>, keys: number): void {
 
 describe('A random integer', () => {
   it('is from 0 to below its bound', () => {
-    fc.assert(
-      fc.property(seeds, fc.integer({ min: 1, max: LAST }), (seed, bound) => {
-        const drawn = below(seeded(seed), bound)
-        expect(Number.isInteger(drawn) && drawn >= 0 && drawn < bound).toBe(true)
-      }),
-    )
+    fc.assert(fc.property(seeds, fc.integer({ min: 1, max: LAST }), (seed, bound) => {
+      const drawn = below(seeded(seed), bound)
+      expect(Number.isInteger(drawn) && drawn >= 0 && drawn < bound).toBe(true)
+    }))
   })
 
   it('favours none: a draw from the last, incomplete part of the range is drawn again', () => {
@@ -42,10 +40,7 @@ describe('A random integer', () => {
 
   it('can be any of them', () => {
     const random = seeded(7)
-    expectFair(
-      tally(() => String(below(random, 6))),
-      6,
-    )
+    expectFair(tally(() => String(below(random, 6))), 6)
   })
 })
 
@@ -59,41 +54,32 @@ describe('A random fraction', () => {
 
 describe('A shuffle', () => {
   it('keeps what it shuffles, in the same array', () => {
-    fc.assert(
-      fc.property(seeds, fc.array(fc.nat(9)), (seed, items) => {
-        const shuffled = [...items]
-        expect(shuffle(seeded(seed), shuffled)).toBe(shuffled)
-        expect(shuffled.sort()).toEqual([...items].sort())
-      }),
-    )
+    fc.assert(fc.property(seeds, fc.array(fc.nat(9)), (seed, items) => {
+      const shuffled = [...items]
+      expect(shuffle(seeded(seed), shuffled)).toBe(shuffled)
+      expect(shuffled.sort()).toEqual([...items].sort())
+    }))
   })
 
   it('gives every order alike', () => {
     const random = seeded(8)
-    expectFair(
-      tally(() => shuffle(random, ['a', 'b', 'c']).join('')),
-      6,
-    )
+    expectFair(tally(() => shuffle(random, ['a', 'b', 'c']).join('')), 6)
   })
 })
 
 describe('A random sample', () => {
-  const many = fc
-    .array(fc.nat(), { maxLength: 80, size: 'max' })
-    .map((numbers) => numbers.map((number, index) => ({ number, index })))
+  const many = fc.array(fc.nat(), { maxLength: 80, size: 'max' }).map((numbers) => numbers.map((number, index) => ({ number, index })))
 
   it('holds different items that fit, as many as asked for or as there are, and leaves the items alone', () => {
-    fc.assert(
-      fc.property(seeds, many, fc.nat(6), fc.integer({ min: 1, max: 4 }), (seed, items, count, divisor) => {
-        const before = [...items]
-        const fits = ({ number }: { readonly number: number }): boolean => number % divisor === 0
-        const drawn = sample(seeded(seed), items, count, fits)
-        expect(new Set(drawn).size).toBe(drawn.length)
-        expect(drawn.length).toBe(Math.min(count, items.filter(fits).length))
-        expect(drawn.every((item) => items.includes(item) && fits(item))).toBe(true)
-        expect(items).toEqual(before)
-      }),
-    )
+    fc.assert(fc.property(seeds, many, fc.nat(6), fc.integer({ min: 1, max: 4 }), (seed, items, count, divisor) => {
+      const before = [...items]
+      const fits = ({ number }: { readonly number: number }): boolean => number % divisor === 0
+      const drawn = sample(seeded(seed), items, count, fits)
+      expect(new Set(drawn).size).toBe(drawn.length)
+      expect(drawn.length).toBe(Math.min(count, items.filter(fits).length))
+      expect(drawn.every((item) => items.includes(item) && fits(item))).toBe(true)
+      expect(items).toEqual(before)
+    }))
   })
 
   it.each([
@@ -102,14 +88,7 @@ describe('A random sample', () => {
   ])('gives every choice alike, of %s', (_, size) => {
     const items = Array.from({ length: size }, (_each, index) => index)
     const random = seeded(9)
-    expectFair(
-      tally(() =>
-        sample(random, items, 2, (item) => item < 4)
-          .sort()
-          .join(''),
-      ),
-      6,
-    )
+    expectFair(tally(() => sample(random, items, 2, (item) => item < 4).sort().join('')), 6)
   })
 
   it('does not look at all items for few out of many', () => {

@@ -28,11 +28,7 @@ async function lives(stage: Stage, setClock: () => void): Promise<Readonly<Recor
   const updatedMs = await stage.until(3_000)
   await stage.staysWhole(30_000)
   stage.nobodyTold()
-  return {
-    'restart at once: back, ms': atOnceMs,
-    'restart after failure: back, ms': afterFailureMs,
-    'metadata told, ms': updatedMs,
-  }
+  return { 'restart at once: back, ms': atOnceMs, 'restart after failure: back, ms': afterFailureMs, 'metadata told, ms': updatedMs }
 }
 
 export const DAY_BACK: Scenario = {

@@ -28,10 +28,7 @@ export const LEAVE_AT_ONCE: Scenario = {
     const leftMs = await stage.until(5_000)
     await stage.staysWhole(30_000)
     for (const name of leaving) stage.allTell(name, ['left'])
-    expect(
-      stage.diary.leaves.filter(({ what }) => what !== 'left').length,
-      `${stage.diary.where}: taken for failed`,
-    ).toBe(0)
+    expect(stage.diary.leaves.filter(({ what }) => what !== 'left').length, `${stage.diary.where}: taken for failed`).toBe(0)
     return { 'those who stay see one another, ms': leftMs }
   },
 }
@@ -60,9 +57,7 @@ export const FULL_BUFFER: Scenario = {
     stage.nobodyTold(({ about, what }) => about !== FROZEN || what !== 'failed')
     const removedMs = (first?.atMs ?? NaN) - (sim.now - FROZEN_MS)
     diary.clear()
-    const backMs = await stage.until(10_000, () =>
-      names(0, 10).every((name) => sim.cluster(name).member(FROZEN)?.state === 'alive'),
-    )
+    const backMs = await stage.until(10_000, () => names(0, 10).every((name) => sim.cluster(name).member(FROZEN)?.state === 'alive'))
     const allMs = backMs + (await stage.until(10_000))
     await stage.staysWhole(30_000)
     stage.nobodyTold()

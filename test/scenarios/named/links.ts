@@ -33,11 +33,7 @@ export const HEARS_NOBODY: Scenario = {
     const backMs = await stage.until(30_000)
     await stage.staysWhole(20_000)
     stage.nobodyTold(({ observer, about }) => observer !== DEAF && about !== DEAF)
-    return {
-      'most refutations of one in a minute': most,
-      'refutations of the nine, in all': sum,
-      'all see all after, ms': backMs,
-    }
+    return { 'most refutations of one in a minute': most, 'refutations of the nine, in all': sum, 'all see all after, ms': backMs }
   },
 }
 

@@ -25,19 +25,13 @@ export const LIVING_NAMESAKE: Scenario = {
   },
 }
 
-const [EAST, WEST] = [
-  [...names(0, 10), 'east'],
-  [...names(10, 20), 'west'],
-]
+const [EAST, WEST] = [[...names(0, 10), 'east'], [...names(10, 20), 'west']]
 
 export const ONE_ON_EACH_SIDE: Scenario = {
   name: 'Of two namesakes, one admitted on each side of a partition, the older has the name, both go on, and nothing flaps',
   cluster: {
     members: [...names(0, 20), 'east'],
-    options: (name) => ({
-      seeds: ['m0', 'm10'].filter((seed) => seed !== name),
-      ...(name.startsWith('m') ? {} : { name: 'twin' }),
-    }),
+    options: (name) => ({ seeds: ['m0', 'm10'].filter((seed) => seed !== name), ...(name.startsWith('m') ? {} : { name: 'twin' }) }),
   },
   async run(stage) {
     const { sim, diary } = stage

@@ -21,17 +21,11 @@ export function updates(size: number): Scenario {
         void sim.cluster(name).setMetadata(update)
         await sim.runUntil(() => sim.now >= beganMs + 700 || sim.running.every(has), { withinMs: 1_000 })
         tookMs.push(sim.now - beganMs)
-        expect(
-          sim.running.filter((observer) => !has(observer)),
-          `missed update ${update} of ${name}, ${diary.where}`,
-        ).toEqual([])
+        expect(sim.running.filter((observer) => !has(observer)), `missed update ${update} of ${name}, ${diary.where}`).toEqual([])
         await sim.run(beganMs + 700 - sim.now)
       }
       tookMs.sort((one, other) => one - other)
-      return {
-        'median of 100 updates, ms': tookMs[UPDATES / 2] as number,
-        'slowest of 100 updates, ms': tookMs.at(-1) as number,
-      }
+      return { 'median of 100 updates, ms': tookMs[UPDATES / 2] as number, 'slowest of 100 updates, ms': tookMs.at(-1) as number }
     },
   }
 }
@@ -54,10 +48,7 @@ export function atRest(size: number, more: Pick<Scenario, 'longSeeds'> = {}): Sc
         sim.running.reduce((sum, name, index) => sum + count(name, index), 0) / (size * PERIODS)
       const probes = perPeriod((name, index) => probing(name) - (before[index]?.[0] ?? 0))
       const all = perPeriod((name, index) => traffic.total(name, 'all') - (before[index]?.[1] ?? 0))
-      expect(
-        Math.abs(probes - 2),
-        `${diary.where}: ${probes} packets of probing a member and period`,
-      ).toBeLessThanOrEqual(0.02)
+      expect(Math.abs(probes - 2), `${diary.where}: ${probes} packets of probing a member and period`).toBeLessThanOrEqual(0.02)
       return { 'pings and acks a member and period': probes, 'all packets a member and period': all }
     },
   }

@@ -61,10 +61,7 @@ type Down = 'crashed' | 'vanished' | 'unknown'
 async function waitForSeed(stage: Stage, come: () => void): Promise<number> {
   const { sim } = stage
   await sim.run(30_000)
-  expect(
-    sim.running.filter((name) => sim.cluster(name).joined),
-    stage.diary.where,
-  ).toEqual([])
+  expect(sim.running.filter((name) => sim.cluster(name).joined), stage.diary.where).toEqual([])
   come()
   const inMs = await stage.until(10_000)
   await stage.staysWhole(20_000)
@@ -119,7 +116,7 @@ export const SEEDS_LEAVE: Scenario = {
     const backMs: Record<string, number> = {}
     for (const downMs of [2_000, 60_000]) {
       await stage.settle()
-      await sim.run(40_000 + ((seed * 777) % 30_000))
+      await sim.run(40_000 + (seed * 777) % 30_000)
       for (const name of ['m0', 'm1']) sim.leave(name)
       await sim.run(downMs)
       for (const name of ['m0', 'm1']) sim.restart(name)

@@ -42,10 +42,7 @@ export function play(scenarios: readonly Scenario[]): void {
         await using _sim = stage.sim
         const measured = await scenario.run(stage)
         const { traffic, diary } = stage
-        expect(
-          traffic.worst('gossip'),
-          `gossip packets of one process in a second, ${diary.where}`,
-        ).toBeLessThanOrEqual(GOSSIP_BOUND)
+        expect(traffic.worst('gossip'), `gossip packets of one process in a second, ${diary.where}`).toBeLessThanOrEqual(GOSSIP_BOUND)
         rows.push({ ...measured, 'worst second of a process, packets': traffic.worst('all') })
         worst.push(traffic.worstByKind())
       })

@@ -34,12 +34,10 @@ export class Stage {
   /** All of a group see all of it, alive, in their present lives. */
   seeAll(group: readonly string[]): boolean {
     const lives = group.map((name) => this.sim.cluster(name).self)
-    return group.every((observer) =>
-      lives.every(({ name, instance }) => {
-        const seen = this.sim.cluster(observer).member(name)
-        return seen?.instance === instance && seen.state === 'alive'
-      }),
-    )
+    return group.every((observer) => lives.every(({ name, instance }) => {
+      const seen = this.sim.cluster(observer).member(name)
+      return seen?.instance === instance && seen.state === 'alive'
+    }))
   }
 
   /** Lets time pass, at the end of which all still, or again, see all. */
@@ -68,8 +66,7 @@ export class Stage {
   /** All who run, but for the host itself, tell exactly this story of a member. */
   allTell(about: string, story: readonly Entry['what'][], host: string = about): void {
     for (const observer of this.sim.running) {
-      if (observer !== host)
-        expect(this.diary.story(observer, about), `${this.diary.where}, told by ${observer}`).toEqual(story)
+      if (observer !== host) expect(this.diary.story(observer, about), `${this.diary.where}, told by ${observer}`).toEqual(story)
     }
   }
 }

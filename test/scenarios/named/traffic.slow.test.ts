@@ -30,11 +30,7 @@ describe('The count of packets', () => {
   })
 
   it('does not add up two lives of one host in one second', async () => {
-    await using sim = new Simulation({
-      seed: 1,
-      members: 2,
-      options: (name) => ({ seeds: name === 'm1' ? ['m0'] : [] }),
-    })
+    await using sim = new Simulation({ seed: 1, members: 2, options: (name) => ({ seeds: name === 'm1' ? ['m0'] : [] }) })
     const traffic = new Traffic(sim)
     await sim.run(20_200)
     const before = traffic.total('m1', 'hello')
@@ -48,11 +44,7 @@ describe('The count of packets', () => {
   })
 
   it('finds a bucket that lets too much through', async () => {
-    await using sim = new Simulation({
-      seed: 1,
-      members: 20,
-      options: () => ({ gossipPerSecond: 1_000, gossipBurst: 300 }),
-    })
+    await using sim = new Simulation({ seed: 1, members: 20, options: () => ({ gossipPerSecond: 1_000, gossipBurst: 300 }) })
     const traffic = new Traffic(sim)
     await sim.run(5_000)
     for (let update = 0; update < 100; update++) {

@@ -44,9 +44,7 @@ export class Traffic {
 
   /** What each kind was sent of in a process's worst second for that kind, those that were sent at all. */
   worstByKind(): Readonly<Partial<Record<MessageKind, number>>> {
-    return Object.fromEntries(
-      KINDS.names.map((kind) => [kind, this.worst(kind)] as const).filter(([, count]) => count > 0),
-    )
+    return Object.fromEntries(KINDS.names.map((kind) => [kind, this.worst(kind)] as const).filter(([, count]) => count > 0))
   }
 
   /** How many packets of a kind the host has sent so far. */

@@ -25,13 +25,10 @@ describe('the checker of removals', () => {
     expect(removal()).toEqual(REMOVED)
   })
 
-  it.each(['loss', 'burst', 'cut', 'corruption', 'mtu', 'bandwidth', 'buffer', 'held', 'late'] as const)(
-    'takes %s for a cause, while it can be one',
-    (kind) => {
-      expect(removal(fails(kind, NOW_MS - WINDOW_MS, 'a', 'b'))).toEqual([])
-      expect(removal(fails(kind, NOW_MS - WINDOW_MS - 1, 'a', 'b'))).toEqual(REMOVED)
-    },
-  )
+  it.each(['loss', 'burst', 'cut', 'corruption', 'mtu', 'bandwidth', 'buffer', 'held', 'late'] as const)('takes %s for a cause, while it can be one', (kind) => {
+    expect(removal(fails(kind, NOW_MS - WINDOW_MS, 'a', 'b'))).toEqual([])
+    expect(removal(fails(kind, NOW_MS - WINDOW_MS - 1, 'a', 'b'))).toEqual(REMOVED)
+  })
 
   it('blames nobody for the removal of a member that tells others a wrong address, nor for what such a member removes', () => {
     expect(removal(({ removed }) => void (removed.reachable = false))).toEqual([])
@@ -39,43 +36,19 @@ describe('the checker of removals', () => {
     expect(removal(({ history }) => void (history.isLost = true))).toEqual([])
   })
 
-  it.each(['loss', 'cut', 'late'] as const)(
-    'takes %s for a cause on any way to or from the removed, and on none between others',
-    (kind) => {
-      for (const [from, to] of [
-        ['a', 'b'],
-        ['b', 'a'],
-        ['b', 'c'],
-        ['c', 'b'],
-      ] as const)
-        expect(removal(fails(kind, NOW_MS - 1, from, to))).toEqual([])
-      for (const [from, to] of [
-        ['c', 'd'],
-        ['a', 'c'],
-        ['c', 'a'],
-      ] as const)
-        expect(removal(fails(kind, NOW_MS - 1, from, to))).toEqual(REMOVED)
-    },
-  )
+  it.each(['loss', 'cut', 'late'] as const)('takes %s for a cause on any way to or from the removed, and on none between others', (kind) => {
+    for (const [from, to] of [['a', 'b'], ['b', 'a'], ['b', 'c'], ['c', 'b']] as const) expect(removal(fails(kind, NOW_MS - 1, from, to))).toEqual([])
+    for (const [from, to] of [['c', 'd'], ['a', 'c'], ['c', 'a']] as const) expect(removal(fails(kind, NOW_MS - 1, from, to))).toEqual(REMOVED)
+  })
 
   it('takes three failures between the removed and one other for a cause: a question, the same once more, and a last one', () => {
     expect(removal(fails('loss', NOW_MS - 1, 'c', 'b', 2))).toEqual(REMOVED)
-    expect(
-      removal((each) =>
-        [
-          ['a', 'b'],
-          ['b', 'c'],
-        ].forEach(([from = '', to = '']) => fails('loss', NOW_MS - 1, from, to, 2)(each)),
-      ),
-    ).toEqual(REMOVED)
-    expect(
-      removal((each) => (fails('loss', NOW_MS - 1, 'c', 'b', 2)(each), fails('loss', NOW_MS - 1, 'b', 'c', 1)(each))),
-    ).toEqual([])
+    expect(removal((each) => [['a', 'b'], ['b', 'c']].forEach(([from = '', to = '']) => fails('loss', NOW_MS - 1, from, to, 2)(each)))).toEqual(REMOVED)
+    expect(removal((each) => (fails('loss', NOW_MS - 1, 'c', 'b', 2)(each), fails('loss', NOW_MS - 1, 'b', 'c', 1)(each)))).toEqual([])
   })
 
   it('takes any failure of the two for a cause while a third stood still or could not read, who may have accused without one', () => {
-    const paused = ({ history }: Removal): void =>
-      history.faults.note('pause', 0, history.member('c').life.host, NOW_MS - 2000)
+    const paused = ({ history }: Removal): void => history.faults.note('pause', 0, history.member('c').life.host, NOW_MS - 2000)
     const deaf = ({ history }: Removal): void => {
       const c = history.member('c')
       c.life.dropped('seal')
@@ -88,41 +61,27 @@ describe('the checker of removals', () => {
     }
   })
 
-  it.each(['pause', 'blocked', 'clock-jump', 'disconnected'] as const)(
-    'takes a %s of one of the two for a cause, and not of a third',
-    (kind) => {
-      const happens =
-        (host: string) =>
-        ({ history }: Removal) =>
-          history.faults.note(kind, 0, host, NOW_MS - 2000)
-      expect(removal(happens('a'))).toEqual([])
-      expect(removal(happens('b'))).toEqual([])
-      expect(removal(happens('c'))).toEqual(REMOVED)
-    },
-  )
+  it.each(['pause', 'blocked', 'clock-jump', 'disconnected'] as const)('takes a %s of one of the two for a cause, and not of a third', (kind) => {
+    const happens = (host: string) => ({ history }: Removal) => history.faults.note(kind, 0, host, NOW_MS - 2000)
+    expect(removal(happens('a'))).toEqual([])
+    expect(removal(happens('b'))).toEqual([])
+    expect(removal(happens('c'))).toEqual(REMOVED)
+  })
 
-  it.each(['pause', 'blocked', 'slow-disk'] as const)(
-    'requires %s faults to exceed half the minimum suspicion in total',
-    (kind) => {
-      const stalls =
-        (extraMs: number) =>
-        ({ history, observer }: Removal): void => {
-          const { suspicionFactor, probeIntervalMs } = observer.life.settings
-          for (const host of ['a', 'b'])
-            history.faults.note(kind, NOW_MS - (suspicionFactor * probeIntervalMs) / 4 - extraMs, host, NOW_MS)
-        }
-      expect(removal(stalls(0))).toEqual(REMOVED)
-      expect(removal(stalls(1))).toEqual([])
-    },
-  )
+  it.each(['pause', 'blocked', 'slow-disk'] as const)('requires %s faults to exceed half the minimum suspicion in total', (kind) => {
+    const stalls = (extraMs: number) => ({ history, observer }: Removal): void => {
+      const { suspicionFactor, probeIntervalMs } = observer.life.settings
+      for (const host of ['a', 'b']) history.faults.note(kind, NOW_MS - suspicionFactor * probeIntervalMs / 4 - extraMs, host, NOW_MS)
+    }
+    expect(removal(stalls(0))).toEqual(REMOVED)
+    expect(removal(stalls(1))).toEqual([])
+  })
 
   it('does not accept one lost datagram and a 1 ms pause', () => {
-    expect(
-      removal((each) => {
-        each.history.faults.note('pause', NOW_MS - 1, 'b', NOW_MS)
-        fails('loss', NOW_MS - 1, 'a', 'b', 1)(each)
-      }),
-    ).toEqual(REMOVED)
+    expect(removal((each) => {
+      each.history.faults.note('pause', NOW_MS - 1, 'b', NOW_MS)
+      fails('loss', NOW_MS - 1, 'a', 'b', 1)(each)
+    })).toEqual(REMOVED)
   })
 
   it('takes no crash, no duplicate and no clock that runs at another pace for a cause', () => {
@@ -137,37 +96,28 @@ describe('the checker of removals', () => {
     const observer = history.member('a').joins('b', 5, 'b-0')
     history.member('b')
     history.nowMs = NOW_MS
-    observer
-      .holds(claimOf('b', 'failed', 5, 'b-0'))
-      .judges('b', 'gone')
-      .joins('b', 6)
-      .holds(claimOf('b', 'left', 7))
-      .judges('b', 'gone')
+    observer.holds(claimOf('b', 'failed', 5, 'b-0')).judges('b', 'gone').joins('b', 6).holds(claimOf('b', 'left', 7)).judges('b', 'gone')
     expect(history.found).toEqual([])
   })
 
   it.each(['a', 'b'])('lets two go apart while %s cannot read the other, and no longer', (host) => {
-    const unread =
-      (atMs: number) =>
-      ({ history, observer, removed }: Removal): void => {
-        const writer = host === 'a' ? observer : removed
-        writer.life.dropped('seal')
-        history.nowMs = atMs
-        writer.sends('ping')
-        history.nowMs = NOW_MS
-      }
+    const unread = (atMs: number) => ({ history, observer, removed }: Removal): void => {
+      const writer = host === 'a' ? observer : removed
+      writer.life.dropped('seal')
+      history.nowMs = atMs
+      writer.sends('ping')
+      history.nowMs = NOW_MS
+    }
     expect(removal(unread(NOW_MS - WINDOW_MS))).toEqual([])
     expect(removal(unread(NOW_MS - WINDOW_MS - 1))).toEqual(REMOVED)
   })
 
   it('takes no datagram that was changed on its way for one that cannot be read', () => {
-    const unread =
-      (dropped: readonly string[]) =>
-      ({ history, removed }: Removal): void => {
-        history.faults.noteDatagram('corruption', NOW_MS - 1, 'c', 'b')
-        for (const reason of dropped) removed.life.dropped(reason)
-        removed.sends('ping')
-      }
+    const unread = (dropped: readonly string[]) => ({ history, removed }: Removal): void => {
+      history.faults.noteDatagram('corruption', NOW_MS - 1, 'c', 'b')
+      for (const reason of dropped) removed.life.dropped(reason)
+      removed.sends('ping')
+    }
     expect(removal(unread(['checksum']))).toEqual(REMOVED)
     expect(removal(unread(['cluster']))).toEqual(REMOVED)
     expect(removal(unread(['cluster', 'cluster', 'cluster']))).toEqual([])

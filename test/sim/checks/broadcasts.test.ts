@@ -44,16 +44,14 @@ describe('The checker of what is said to all', () => {
 
   it('excuses whose name an older process has taken back: nobody lists it any more', () => {
     const { history, a } = said()
-    for (const name of ['b', 'c'])
-      a.tells('leave', memberOf(name), 'replaced', undefined).tells('join', memberOf(name, 'alive', `${name}-0`))
+    for (const name of ['b', 'c']) a.tells('leave', memberOf(name), 'replaced', undefined).tells('join', memberOf(name, 'alive', `${name}-0`))
     history.end(2000)
     expect(history.found).toEqual([])
   })
 
   it('excuses who does not list the speaker, as an older process has its name', () => {
     const { history, b, c } = said()
-    for (const other of [b, c])
-      other.tells('leave', memberOf('a'), 'replaced', undefined).tells('join', memberOf('a', 'alive', 'a-0'))
+    for (const other of [b, c]) other.tells('leave', memberOf('a'), 'replaced', undefined).tells('join', memberOf('a', 'alive', 'a-0'))
     history.end(2000)
     expect(history.found).toEqual([])
   })
@@ -78,10 +76,7 @@ describe('The checker of what is said to all', () => {
     history.told(b.life, 'a-1', 1)
     history.wait(5001)
     history.told(history.member('d').life, 'a-1', 1)
-    expect(history.found).toEqual([
-      'it receives what a broadcast at 1000.000 ms a second time',
-      'it receives what a broadcast at 1000.000 ms, but started only at 6001.000 ms',
-    ])
+    expect(history.found).toEqual(['it receives what a broadcast at 1000.000 ms a second time', 'it receives what a broadcast at 1000.000 ms, but started only at 6001.000 ms'])
   })
 
   it('takes no offence at what comes late while a stranger sends old datagrams again', () => {

@@ -31,10 +31,7 @@ describe('the checker of budgets', () => {
     expect(history.found).toEqual(['it sends more than 78 gossip packets within a second'])
   })
 
-  it.each([
-    [0, WORST + 18],
-    [5000, WORST],
-  ])('%i ms after sends were blocked, allows %i gossip packets within a second', (afterMs, most) => {
+  it.each([[0, WORST + 18], [5000, WORST]])('%i ms after sends were blocked, allows %i gossip packets within a second', (afterMs, most) => {
     const { history, writer } = member()
     history.faults.note('blocked', 0, 'a', 500)
     history.wait(500 + afterMs)
@@ -49,9 +46,7 @@ describe('the checker of budgets', () => {
     for (let packet = 0; packet < most; packet++) writer.sends(kind)
     expect(history.found).toEqual([])
     writer.sends(kind)
-    expect(history.found).toEqual([
-      expect.stringMatching(new RegExp(`^it sends more than ${most} .* within a second$`)),
-    ])
+    expect(history.found).toEqual([expect.stringMatching(new RegExp(`^it sends more than ${most} .* within a second$`))])
   })
 
   it('counts gossip alone, each member for itself and by its own clock', () => {

@@ -2,9 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { calmChecker } from '../../../sim/checks/calm.ts'
 import { claimOf, History, memberOf, type Writer } from './history.ts'
 
-const LOST = [
-  'it is removed (failed) although it runs; all views agreed by 50000.000 ms, and nothing has gone wrong since',
-]
+const LOST = ['it is removed (failed) although it runs; all views agreed by 50000.000 ms, and nothing has gone wrong since']
 
 interface Calm {
   readonly history: History
@@ -37,16 +35,13 @@ describe('the checker of calm', () => {
   })
 
   it('counts nothing for an excuse that was over by then', () => {
-    for (const kind of ['loss', 'cut', 'burst'] as const)
-      expect(lostAfter(({ history }) => history.faults.noteDatagram(kind, 49_999, 'a', 'b'))).toEqual(LOST)
+    for (const kind of ['loss', 'cut', 'burst'] as const) expect(lostAfter(({ history }) => history.faults.noteDatagram(kind, 49_999, 'a', 'b'))).toEqual(LOST)
     expect(lostAfter(({ history }) => history.faults.note('pause', 30_000, 'b', 49_999))).toEqual(LOST)
   })
 
   it('is no calm where somebody goes on doing things to the world', () => {
-    for (const kind of ['loss', 'cut', 'late'] as const)
-      expect(lostAfter(({ history }) => history.faults.noteDatagram(kind, 60_000, 'a', 'b'))).toEqual([])
-    for (const kind of ['pause', 'clock-jump'] as const)
-      expect(lostAfter(({ history }) => history.faults.note(kind, 59_000, 'b', 60_000))).toEqual([])
+    for (const kind of ['loss', 'cut', 'late'] as const) expect(lostAfter(({ history }) => history.faults.noteDatagram(kind, 60_000, 'a', 'b'))).toEqual([])
+    for (const kind of ['pause', 'clock-jump'] as const) expect(lostAfter(({ history }) => history.faults.note(kind, 59_000, 'b', 60_000))).toEqual([])
     expect(lostAfter(({ history }) => void history.member('c'))).toEqual([])
   })
 
@@ -71,16 +66,15 @@ describe('the checker of calm', () => {
     expect(history.found).toEqual([])
   })
 
-  it.each([
-    [9, []],
-    [1, ['it is removed (replaced) although it runs; all views agreed by 0.000 ms, and nothing has gone wrong since']],
-  ])('lets the tombstone of a former life replace one if it has the higher number: %i', (incarnation, found) => {
-    const history = new History(calmChecker())
-    const former = history.member('c')
-    const a = history.member('a').joins('b', 1)
-    history.member('b')
-    history.quiet()
-    a.holds(claimOf('b', 'left', incarnation, former.cluster.self.instance)).tells('leave', memberOf('b'), 'replaced')
-    expect(history.found).toEqual(found)
-  })
+  it.each([[9, []], [1, ['it is removed (replaced) although it runs; all views agreed by 0.000 ms, and nothing has gone wrong since']]])(
+    'lets the tombstone of a former life replace one if it has the higher number: %i', (incarnation, found) => {
+      const history = new History(calmChecker())
+      const former = history.member('c')
+      const a = history.member('a').joins('b', 1)
+      history.member('b')
+      history.quiet()
+      a.holds(claimOf('b', 'left', incarnation, former.cluster.self.instance)).tells('leave', memberOf('b'), 'replaced')
+      expect(history.found).toEqual(found)
+    },
+  )
 })

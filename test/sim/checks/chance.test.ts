@@ -23,9 +23,7 @@ describe('the tally of chance', () => {
       history.loss = 0.4
       probes(history, observer, 10)
     })
-    const allowed =
-      100 * bounds({ members: 2, loss: 0.2 }).falseRemovalsPerProbe +
-      10 * bounds({ members: 4, loss: 0.4 }).falseRemovalsPerProbe
+    const allowed = 100 * bounds({ members: 2, loss: 0.2 }).falseRemovalsPerProbe + 10 * bounds({ members: 4, loss: 0.4 }).falseRemovalsPerProbe
     expect(checker.tally()).toMatchObject({ probes: 110, falseRemovals: 1 })
     expect(checker.tally().expected).toBeCloseTo(allowed, 12)
   })

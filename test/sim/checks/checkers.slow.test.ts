@@ -26,9 +26,7 @@ function settled(a: Writer, history: History): Writer {
 function removes(suspectedMs: number): Past {
   return (a, history) => {
     history.member('b')
-    a.joins('b', 5)
-      .holds(claimOf('b', 'suspect', 5))
-      .judges('b', 'suspect')
+    a.joins('b', 5).holds(claimOf('b', 'suspect', 5)).judges('b', 'suspect')
     history.wait(suspectedMs)
     a.holds(claimOf('b', 'failed', 5)).judges('b', 'gone')
   }
@@ -59,9 +57,7 @@ function tells(...names: readonly string[]): Past {
 function probes(count: number): Past {
   return (a, history) => {
     const b = settled(a, history)
-    a.holds(claimOf('c', 'failed', 1))
-      .judges('c', 'suspect')
-      .judges('c', 'gone')
+    a.holds(claimOf('c', 'failed', 1)).judges('c', 'suspect').judges('c', 'gone')
     for (let probe = 0; probe < count; probe++) {
       history.wait(1000)
       a.sends('ping', 100, b)
@@ -124,18 +120,8 @@ const PASTS: Readonly<Partial<Record<CheckerName, Pasts>>> = {
     holds: (a) => a.joins('b', 5).holds(claimOf('b', 'suspect', 5)),
   },
   return: {
-    breaks: (a) =>
-      a
-        .joins('b', 5)
-        .holds(claimOf('b', 'failed', 5))
-        .judges('b', 'gone')
-        .judges('b', 'alive'),
-    holds: (a) =>
-      a
-        .joins('b', 5)
-        .holds(claimOf('b', 'failed', 5))
-        .judges('b', 'gone')
-        .joins('b', 6),
+    breaks: (a) => a.joins('b', 5).holds(claimOf('b', 'failed', 5)).judges('b', 'gone').judges('b', 'alive'),
+    holds: (a) => a.joins('b', 5).holds(claimOf('b', 'failed', 5)).judges('b', 'gone').joins('b', 6),
   },
   'self-belief': {
     breaks: (a) => a.joins('a', 5).holds(claimOf('a', 'failed', 5)),
@@ -187,29 +173,16 @@ const PASTS: Readonly<Partial<Record<CheckerName, Pasts>>> = {
 }
 
 /** Covered by ../mutants/messages.slow.test.ts and ../thread.test.ts. */
-const AT_THE_API = new Set([
-  'at-most-once',
-  'order',
-  'delivery',
-  'topics',
-  'hung',
-  'message-progress',
-  'presence-progress',
-  'lease-progress',
-])
+const AT_THE_API = new Set(['at-most-once', 'order', 'delivery', 'topics', 'hung', 'message-progress', 'presence-progress', 'lease-progress'])
 
 /** Of several checkers of one name, the first. The others have tests of their own. */
-const JUDGED = Object.entries(CHECKERS)
-  .filter(([name]) => !AT_THE_API.has(name))
+const JUDGED = Object.entries(CHECKERS).filter(([name]) => !AT_THE_API.has(name))
   .flatMap(([name, make]) => (make === undefined ? [] : [[name as CheckerName, () => [make()].flat()[0]] as const]))
 
 describe('Every checker that follows a run', () => {
   it.each(JUDGED)('finds a history that breaks its rule, and accepts one that keeps it: %s', (name, make) => {
     expect(make().name).toBe(name)
-    for (const [what, isFound] of [
-      ['breaks', true],
-      ['holds', false],
-    ] as const) {
+    for (const [what, isFound] of [['breaks', true], ['holds', false]] as const) {
       const history = new History(make())
       const past = PASTS[name]
       if (past === undefined) expect.fail(`${name} needs a history here that breaks its rule, and one that keeps it`)
@@ -226,8 +199,7 @@ const PRECEDENCE = '../../../src/protocol/members/precedence.ts'
 async function brokenSimulation(checks: boolean): Promise<Simulation> {
   vi.doMock(PRECEDENCE, async (original) => ({
     ...(await original<Record<string, unknown>>()),
-    compareClaims: (a: Standing, b: Standing) =>
-      a.state === 'suspect' && b.state === 'alive' ? 1 : a.incarnation - b.incarnation,
+    compareClaims: (a: Standing, b: Standing) => (a.state === 'suspect' && b.state === 'alive' ? 1 : a.incarnation - b.incarnation),
   }))
   vi.resetModules()
   const broken = await import('../../../sim/simulation/simulation.ts')
@@ -244,9 +216,7 @@ describe('A run whose engine is broken', () => {
     const sim = await brokenSimulation(true)
     const error: unknown = await sim.run(300_000).catch((failure: unknown) => failure)
     expect(error).toMatchObject({ code: 'SIMULATION_CHECK', checker: 'incarnation' })
-    expect((error as Error).message).toMatch(
-      /which is not higher\nWhat changed there, oldest first:\n(.*\n)*.* by packet \d+ from m\d, sent at .*\nSeed 7, at /,
-    )
+    expect((error as Error).message).toMatch(/which is not higher\nWhat changed there, oldest first:\n(.*\n)*.* by packet \d+ from m\d, sent at .*\nSeed 7, at /)
   })
 
   it('goes on where nobody checks', async () => {

@@ -4,10 +4,7 @@ import { turnChecker } from '../../../sim/checks/turn.ts'
 import { claimOf, History } from './history.ts'
 
 it.each([
-  ['0.0.0.0', '10.0.0.2', true],
-  ['::', '10.0.0.2', true],
-  ['::', 'fd00::2', true],
-  ['0.0.0.0', 'fd00::2', false],
+  ['0.0.0.0', '10.0.0.2', true], ['::', '10.0.0.2', true], ['::', 'fd00::2', true], ['0.0.0.0', 'fd00::2', false],
 ])('a member bound to %s finds one at %s, which leads to it: %s', (bound, host, found) => {
   const history = new History(turnChecker())
   const [a, b] = [history.member('a', { host: bound }), history.member('b')]

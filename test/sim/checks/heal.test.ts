@@ -15,9 +15,7 @@ interface Round {
 function rounds(count: number, each: (round: Round, index: number) => void = () => {}): readonly string[] {
   const history = new History(healChecker())
   const [a, b, gone] = [history.member('a').joins('b', 1).joins('c', 1), history.member('b'), history.member('c')]
-  a.holds(claimOf('c', 'failed', 1))
-    .judges('c', 'suspect')
-    .judges('c', 'gone')
+  a.holds(claimOf('c', 'failed', 1)).judges('c', 'suspect').judges('c', 'gone')
   for (let index = 0; index < count; index++) {
     history.wait(1000)
     a.sends('ping', 100, b)
@@ -28,13 +26,7 @@ function rounds(count: number, each: (round: Round, index: number) => void = () 
 
 function pingFor(target: string): Uint8Array {
   const sender = claimOf('a', 'alive', 1, '00000000000000aa')
-  const message = {
-    kind: 'ping',
-    sequence: 7,
-    target,
-    targetInstance: '00000000000000cc',
-    digest: { sum: 0, count: 2, quietMs: 0 },
-  }
+  const message = { kind: 'ping', sequence: 7, target, targetInstance: '00000000000000cc', digest: { sum: 0, count: 2, quietMs: 0 } }
   return new WireCodec({ kinds: KINDS, cluster: 'default' }).encode({ sender, message, updates: [] })
 }
 
@@ -50,8 +42,7 @@ describe('the checker of heal tries', () => {
   })
 
   it('judges a ping by its target where another name has the address of a failed member', () => {
-    const sentToB = (target: string) =>
-      rounds(120, ({ a, b }, index) => index === 60 && a.sends('ping', 100, b, pingFor(target)))
+    const sentToB = (target: string) => rounds(120, ({ a, b }, index) => index === 60 && a.sends('ping', 100, b, pingFor(target)))
     expect(sentToB('c')).toEqual([])
     expect(sentToB('b')).toContain('it holds 1 as failed, and of 45 probes due to failed members none was sent')
   })
@@ -61,9 +52,7 @@ describe('the checker of heal tries', () => {
   })
 
   it('asks for nothing where nobody failed, and of who leaves', () => {
-    expect(rounds(120, ({ a }, index) => index === 0 && a.holds(claimOf('c', 'left', 2)).judges('c', 'gone'))).toEqual(
-      [],
-    )
+    expect(rounds(120, ({ a }, index) => index === 0 && a.holds(claimOf('c', 'left', 2)).judges('c', 'gone'))).toEqual([])
     expect(rounds(120, ({ a }) => void (a.cluster.state = 'leaving'))).toEqual([])
   })
 })

@@ -1,12 +1,5 @@
 /** A history to feed checkers with, written by hand: what one or several members hold, as their tables would tell of it. */
-import type {
-  CheckedWorld,
-  Checker,
-  SentPacket,
-  Transition,
-  WatchedCluster,
-  WatchedLife,
-} from '../../../sim/checks/checker.ts'
+import type { CheckedWorld, Checker, SentPacket, Transition, WatchedCluster, WatchedLife } from '../../../sim/checks/checker.ts'
 import { LifeRecorder, type RecordedMember } from '../../../sim/checks/life.ts'
 import { Paths } from '../../../sim/checks/progress/paths.ts'
 import { Faults } from '../../../sim/kernel/faults.ts'
@@ -24,29 +17,13 @@ const CLAIMED_HOST = '10.0.0.1'
 /** `alive 5` of the life `instance`, which is the name's own where none is given. */
 export function claimOf(name: string, state: ClaimState, incarnation: number, instance: string = `${name}-1`): Claim {
   return {
-    name,
-    instance: instance as Instance,
-    incarnation: incarnation as Incarnation,
-    state,
-    address: { host: CLAIMED_HOST, port: 7390 },
-    metadata: undefined,
-    tail: undefined,
+    name, instance: instance as Instance, incarnation: incarnation as Incarnation, state,
+    address: { host: CLAIMED_HOST, port: 7390 }, metadata: undefined, tail: undefined,
   }
 }
 
 export function memberOf(name: string, state: Member['state'] = 'alive', instance: string = `${name}-1`): Member {
-  return {
-    name,
-    instance,
-    host: CLAIMED_HOST,
-    port: 7390,
-    address: `${CLAIMED_HOST}:7390`,
-    metadata: null,
-    state,
-    incarnation: 1,
-    startedAtMs: 1,
-    returns: 0,
-  }
+  return { name, instance, host: CLAIMED_HOST, port: 7390, address: `${CLAIMED_HOST}:7390`, metadata: null, state, incarnation: 1, startedAtMs: 1, returns: 0 }
 }
 
 interface FakeCluster extends WatchedCluster {
@@ -74,10 +51,7 @@ export class Writer {
     const protocol = { probes: 0 }
     const self = { name, instance: `${name}-1` }
     this.cluster = {
-      state: 'running',
-      shown,
-      protocol,
-      self,
+      state: 'running', shown, protocol, self,
       get size() {
         return shown.size + 1
       },
@@ -85,14 +59,7 @@ export class Writer {
       members: () => [...shown.values()],
       stats: () => ({}),
     }
-    const subject = {
-      host: name,
-      cluster: this.cluster,
-      options,
-      now: () => (history.nowMs - this.suspendedMs) * this.pace,
-      running: () => this.running,
-      reachable: () => this.reachable,
-    }
+    const subject = { host: name, cluster: this.cluster, options, now: () => (history.nowMs - this.suspendedMs) * this.pace, running: () => this.running, reachable: () => this.reachable }
     this.life = new LifeRecorder(subject, history, history)
     this.life.counts(protocol)
   }
@@ -114,15 +81,8 @@ export class Writer {
     entry.verdict = verdict
     const now = this.life.now() as Instant
     const suspicion: Suspicion = {
-      since: now,
-      span: suspicionSpan(this.life.settings, this.life.size),
-      accusers: [],
-      refusedBy: new Set(refusedBy),
-      ownProbeFailed: false,
-      asked: false,
-      askedAnew: false,
-      deadline: now,
-      overdue: false,
+      since: now, span: suspicionSpan(this.life.settings, this.life.size), accusers: [], refusedBy: new Set(refusedBy),
+      ownProbeFailed: false, asked: false, askedAnew: false, deadline: now, overdue: false,
     }
     entry.suspicion = verdict === 'suspect' ? suspicion : undefined
     this.life.judged(entry)
@@ -141,12 +101,7 @@ export class Writer {
   }
 
   /** The event is told, and what users read is as it says unless `shows` says otherwise. */
-  tells(
-    event: MembershipKind,
-    member: Member,
-    reason?: LeaveReason,
-    shows: Member | undefined = event === 'leave' ? undefined : member,
-  ): this {
+  tells(event: MembershipKind, member: Member, reason?: LeaveReason, shows: Member | undefined = event === 'leave' ? undefined : member): this {
     if (shows === undefined) this.cluster.shown.delete(member.name)
     else this.cluster.shown.set(member.name, shows)
     this.life.emitted(event, member, reason)

@@ -5,14 +5,8 @@ import { claimOf, History } from './history.ts'
 describe('the checker of claims', () => {
   it('lets them rise by number, by instance and by word', () => {
     const history = new History(incarnationChecker())
-    history
-      .member('a')
-      .joins('b', 5)
-      .holds(claimOf('b', 'suspect', 5))
-      .holds(claimOf('b', 'alive', 6))
-      .holds(claimOf('b', 'failed', 6))
-      .holds(claimOf('b', 'alive', 6, 'b-2'))
-      .holds(claimOf('b', 'left', 6, 'b-2'))
+    history.member('a').joins('b', 5).holds(claimOf('b', 'suspect', 5)).holds(claimOf('b', 'alive', 6)).holds(claimOf('b', 'failed', 6))
+      .holds(claimOf('b', 'alive', 6, 'b-2')).holds(claimOf('b', 'left', 6, 'b-2'))
     expect(history.found).toEqual([])
   })
 
@@ -23,21 +17,13 @@ describe('the checker of claims', () => {
     ['a lower instance', claimOf('b', 'failed', 5, 'b-0')],
   ])('finds %s', (_, claim) => {
     const history = new History(incarnationChecker())
-    history
-      .member('a')
-      .holds(claimOf('b', 'suspect', 5))
-      .holds(claim)
+    history.member('a').holds(claimOf('b', 'suspect', 5)).holds(claim)
     expect(history.found).toEqual([expect.stringContaining('which is not higher')])
   })
 
   it('lets them begin anew where the name was forgotten', () => {
     const history = new History(incarnationChecker())
-    history
-      .member('a')
-      .holds(claimOf('b', 'failed', 5))
-      .judges('b', 'gone')
-      .forgets('b')
-      .joins('b', 3)
+    history.member('a').holds(claimOf('b', 'failed', 5)).judges('b', 'gone').forgets('b').joins('b', 3)
     expect(history.found).toEqual([])
   })
 

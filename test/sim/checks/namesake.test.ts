@@ -19,9 +19,7 @@ describe('the checker of namesakes', () => {
   })
 
   it('finds two that outbid each other', () => {
-    expect(handedOn(['x', 'y', 'x', 'y', 'x', 'y'], 1000)).toEqual([
-      'the name went back to an earlier instance 4 times within 10000 ms',
-    ])
+    expect(handedOn(['x', 'y', 'x', 'y', 'x', 'y'], 1000)).toEqual(['the name went back to an earlier instance 4 times within 10000 ms'])
   })
 
   it('lets them try again after a rest, as often as they like', () => {

@@ -1,11 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import {
-  gossipWorstSecond,
-  leastRefusedMs,
-  leastSuspicionMs,
-  LONGEST_DATAGRAM_BYTES,
-  longestSuspicionMs,
-  MOST_ON_A_LIST,
+  gossipWorstSecond, leastRefusedMs, leastSuspicionMs, LONGEST_DATAGRAM_BYTES, longestSuspicionMs, MOST_ON_A_LIST,
   PAGES_WORST_SECOND,
 } from '../../../sim/checks/promised.ts'
 import { drawSettings } from '../../../sim/scenario/draw.ts'
@@ -17,38 +12,17 @@ import { refusedMs, suspicionSpan } from '../../../src/protocol/settings/formula
 import { PROFILES } from '../../../src/protocol/settings/settings.ts'
 import { DATAGRAM_LIMIT } from '../../../src/wire/limits.ts'
 
-const SIZES = [
-  ...Array.from({ length: 130 }, (_, index) => index + 1),
-  199,
-  256,
-  257,
-  512,
-  1000,
-  1024,
-  4096,
-  9999,
-  50_000,
-]
+const SIZES = [...Array.from({ length: 130 }, (_, index) => index + 1), 199, 256, 257, 512, 1000, 1024, 4096, 9999, 50_000]
 
 const DRAWN: readonly ProtocolOptions[] = [
-  ...PROFILES.map((profile) => ({ profile })),
-  { gossipFanOut: 1 },
-  { gossipFanOut: 16 },
-  ...Array.from({ length: 200 }, (_, seed) => drawSettings(seed)),
+  ...PROFILES.map((profile) => ({ profile })), { gossipFanOut: 1 }, { gossipFanOut: 16 }, ...Array.from({ length: 200 }, (_, seed) => drawSettings(seed)),
 ]
 
 describe('What checkers hold members to', () => {
   it('is what the README says of the defaults: suspicions last 2 s at least up to ten members and 4 s with a hundred, six times as long at most', () => {
     const settings = resolveSettings({})
-    const spans = [3, 10, 100].map((members) => [
-      leastSuspicionMs(settings, members),
-      longestSuspicionMs(settings, members),
-    ])
-    expect(spans).toEqual([
-      [2000, 12_000],
-      [2000, 12_000],
-      [4000, 24_000],
-    ])
+    const spans = [3, 10, 100].map((members) => [leastSuspicionMs(settings, members), longestSuspicionMs(settings, members)])
+    expect(spans).toEqual([[2000, 12_000], [2000, 12_000], [4000, 24_000]])
     expect(longestSuspicionMs(settings, 2)).toBe(2000)
   })
 
@@ -63,32 +37,15 @@ describe('What checkers hold members to', () => {
   })
 
   it('is what the engine goes by too, so that whoever changes a limit changes it in both places', () => {
-    expect([LONGEST_DATAGRAM_BYTES, MOST_ON_A_LIST, PAGES_WORST_SECOND]).toEqual([
-      DATAGRAM_LIMIT,
-      MOST_MEMBERS,
-      2 * PAGES_PER_SECOND,
-    ])
+    expect([LONGEST_DATAGRAM_BYTES, MOST_ON_A_LIST, PAGES_WORST_SECOND]).toEqual([DATAGRAM_LIMIT, MOST_MEMBERS, 2 * PAGES_PER_SECOND])
     for (const options of DRAWN) {
       const settings = resolveSettings(options)
       expect(gossipWorstSecond(settings)).toBe(bounds({ ...options, members: 8 }).gossipPacketsWorstSecond)
       for (const members of SIZES) {
         const { leastMs, mostMs } = suspicionSpan(settings, members)
         const own = [leastMs, mostMs, Math.min(leastMs, refusedMs(settings, members))]
-        const here = [
-          leastSuspicionMs(settings, members),
-          longestSuspicionMs(settings, members),
-          leastRefusedMs(settings, members),
-        ]
-        if (
-          own.some(
-            (ms, place) =>
-              !isAbout(
-                ms,
-                here[place],
-                isPowerOf(members, settings.gossipFanOut + 1) ? 4 * settings.gossipSpacingMs : 0,
-              ),
-          )
-        ) {
+        const here = [leastSuspicionMs(settings, members), longestSuspicionMs(settings, members), leastRefusedMs(settings, members)]
+        if (own.some((ms, place) => !isAbout(ms, here[place], isPowerOf(members, settings.gossipFanOut + 1) ? 4 * settings.gossipSpacingMs : 0))) {
           expect([options, members, own]).toEqual([options, members, here])
         }
       }

@@ -36,12 +36,10 @@ describe('the checker of repairs', () => {
   })
 
   it('lets lists be compared that differed when the conversation can have begun', () => {
-    const differed =
-      (waitMs: number) =>
-      ({ a, b, history }: Pair): void => {
-        for (const writer of [a, b]) writer.joins('d', 1)
-        history.wait(waitMs)
-      }
+    const differed = (waitMs: number) => ({ a, b, history }: Pair): void => {
+      for (const writer of [a, b]) writer.joins('d', 1)
+      history.wait(waitMs)
+    }
     expect(compared(differed(CONVERSATION_MS))).toEqual([])
     expect(compared(differed(CONVERSATION_MS + 1))).toEqual(IN_VAIN)
   })

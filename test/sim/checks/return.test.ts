@@ -33,11 +33,7 @@ describe('the checker of returns', () => {
 
   it('measures by what is held of it at the end of its absence too: a tombstone can have been raised', () => {
     const history = new History(returnChecker())
-    goneAt(history)
-      .holds(claimOf('b', 'failed', 9))
-      .judges('b', 'gone')
-      .holds(claimOf('b', 'alive', 8))
-      .judges('b', 'alive')
+    goneAt(history).holds(claimOf('b', 'failed', 9)).judges('b', 'gone').holds(claimOf('b', 'alive', 8)).judges('b', 'alive')
     expect(history.found).toHaveLength(1)
   })
 

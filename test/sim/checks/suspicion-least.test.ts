@@ -25,9 +25,7 @@ function endedAfter(ms: number, { refusedBy = [], meanwhile, others = 0 }: Suspi
   return history.found
 }
 
-const TOO_SOON = [
-  expect.stringMatching(/^it is removed after \d+\.\d{3} ms of suspicion, and the minimum is \d+\.\d{3} ms$/),
-]
+const TOO_SOON = [expect.stringMatching(/^it is removed after \d+\.\d{3} ms of suspicion, and the minimum is \d+\.\d{3} ms$/)]
 
 describe('the checker of suspicions', () => {
   it('lets one be declared that was suspected for the minimum, and not a moment sooner', () => {
@@ -37,11 +35,7 @@ describe('the checker of suspicions', () => {
 
   it('finds one that is gone without having been suspected', () => {
     const history = new History(suspicionLeastChecker())
-    history
-      .member('a')
-      .joins('b', 5)
-      .holds(claimOf('b', 'failed', 5))
-      .judges('b', 'gone')
+    history.member('a').joins('b', 5).holds(claimOf('b', 'failed', 5)).judges('b', 'gone')
     expect(history.found).toEqual(['it is removed without having been suspected'])
   })
 
@@ -51,54 +45,29 @@ describe('the checker of suspicions', () => {
   ])('lets one leave at once only if another process has acked at its address (%s)', (hasAcked, found) => {
     const history = new History(suspicionLeastChecker())
     const writer = history.member('a').joins('b', 5, 'b-1')
-    history
-      .member('b')
-      .holds(claimOf('b', 'alive', 5))
-      .sends('ack')
-    history
-      .member('c')
-      .holds({ ...claimOf('b', 'alive', 5), name: 'c' })
-      .sends(hasAcked ? 'ack' : 'ping')
+    history.member('b').holds(claimOf('b', 'alive', 5)).sends('ack')
+    history.member('c').holds({ ...claimOf('b', 'alive', 5), name: 'c' }).sends(hasAcked ? 'ack' : 'ping')
     writer.tells('leave', memberOf('b', 'failed'), 'failed')
     expect(history.found).toEqual(found)
   })
 
-  it.each([
-    [0, true],
-    [1, false],
-  ])(
-    'finds %i faults if the other process has moved before its ack; it had pinged from there: %s',
-    (faults, hasPinged) => {
-      const history = new History(suspicionLeastChecker())
-      const writer = history.member('a').joins('b', 5, 'b-1')
-      history.member('b').holds(claimOf('b', 'alive', 5))
-      const successor = { ...claimOf('b', 'alive', 5), name: 'c' }
-      history
-        .member('c')
-        .holds(successor)
-        .sends(hasPinged ? 'ping' : 'gossip')
-        .holds({ ...successor, address: { host: '192.168.0.5', port: 7390 } })
-        .sends('ack')
-      writer.tells('leave', memberOf('b', 'failed'), 'failed')
-      expect(history.found).toHaveLength(faults)
-    },
-  )
+  it.each([[0, true], [1, false]])('finds %i faults if the other process has moved before its ack; it had pinged from there: %s', (faults, hasPinged) => {
+    const history = new History(suspicionLeastChecker())
+    const writer = history.member('a').joins('b', 5, 'b-1')
+    history.member('b').holds(claimOf('b', 'alive', 5))
+    const successor = { ...claimOf('b', 'alive', 5), name: 'c' }
+    history.member('c').holds(successor).sends(hasPinged ? 'ping' : 'gossip').holds({ ...successor, address: { host: '192.168.0.5', port: 7390 } }).sends('ack')
+    writer.tells('leave', memberOf('b', 'failed'), 'failed')
+    expect(history.found).toHaveLength(faults)
+  })
 
-  it.each([
-    [0, 'a', 'd'],
-    [1, 'd', 'a'],
-  ])('finds %i faults if it pings %s, moves, pings %s, and acks to a', (faults, first, second) => {
+  it.each([[0, 'a', 'd'], [1, 'd', 'a']])('finds %i faults if it pings %s, moves, pings %s, and acks to a', (faults, first, second) => {
     const history = new History(suspicionLeastChecker())
     const peers = { a: history.member('a').joins('b', 5, 'b-1'), d: history.member('d') }
     history.member('b').holds(claimOf('b', 'alive', 5))
     const successor = { ...claimOf('b', 'alive', 5), name: 'c' }
-    history
-      .member('c')
-      .holds(successor)
-      .sends('ping', 100, peers[first])
-      .holds({ ...successor, address: { host: '192.168.0.5', port: 7390 } })
-      .sends('ping', 100, peers[second])
-      .sends('ack', 100, peers.a)
+    history.member('c').holds(successor).sends('ping', 100, peers[first])
+      .holds({ ...successor, address: { host: '192.168.0.5', port: 7390 } }).sends('ping', 100, peers[second]).sends('ack', 100, peers.a)
     peers.a.tells('leave', memberOf('b', 'failed'), 'failed')
     expect(history.found).toHaveLength(faults)
   })
@@ -106,18 +75,10 @@ describe('the checker of suspicions', () => {
   it('counts from the last time that it was taken for alive', () => {
     const meanwhile = (history: History, writer: Writer): void => {
       history.wait(LEAST_MS - 500)
-      writer
-        .holds(claimOf('b', 'alive', 6))
-        .judges('b', 'alive')
-        .holds(claimOf('b', 'suspect', 6))
-        .judges('b', 'suspect')
+      writer.holds(claimOf('b', 'alive', 6)).judges('b', 'alive').holds(claimOf('b', 'suspect', 6)).judges('b', 'suspect')
     }
     const history = new History(suspicionLeastChecker())
-    const writer = history
-      .member('a')
-      .joins('b', 5)
-      .holds(claimOf('b', 'suspect', 5))
-      .judges('b', 'suspect')
+    const writer = history.member('a').joins('b', 5).holds(claimOf('b', 'suspect', 5)).judges('b', 'suspect')
     meanwhile(history, writer)
     history.wait(500)
     writer.holds(claimOf('b', 'failed', 6)).judges('b', 'gone')
@@ -140,8 +101,7 @@ describe('the checker of suspicions', () => {
   })
 
   it('does not count what the observer stood still, but for the second in which that is seen', () => {
-    const pause = (history: History): void =>
-      history.faults.note('pause', history.nowMs + 200, 'a', history.nowMs + 10_200)
+    const pause = (history: History): void => history.faults.note('pause', history.nowMs + 200, 'a', history.nowMs + 10_200)
     expect(endedAfter(LEAST_MS + 9000, { meanwhile: pause })).toEqual([])
     expect(endedAfter(LEAST_MS + 8999, { meanwhile: pause })).toEqual(TOO_SOON)
   })
@@ -156,20 +116,12 @@ describe('the checker of suspicions', () => {
   })
 
   it('counts a standstill of another, or of an earlier process of that host', () => {
-    expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 10_100, 'b', 12_000) })).toEqual(
-      [],
-    )
-    expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 9000, 'a', 12_000) })).toEqual(
-      [],
-    )
+    expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 10_100, 'b', 12_000) })).toEqual([])
+    expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 9000, 'a', 12_000) })).toEqual([])
   })
 
   it('does not subtract a pause of its predecessor that began in the millisecond of the restart', () => {
-    expect(
-      endedAfter(LEAST_MS, {
-        meanwhile: (history, { life }) => history.faults.note('pause', life.bornMs, 'a', life.bornMs + 4000),
-      }),
-    ).toEqual([])
+    expect(endedAfter(LEAST_MS, { meanwhile: (history, { life }) => history.faults.note('pause', life.bornMs, 'a', life.bornMs + 4000) })).toEqual([])
   })
 
   it('goes by the observer’s own clock', () => {
@@ -179,11 +131,7 @@ describe('the checker of suspicions', () => {
 
   it('lets who says that it leaves go at once', () => {
     const history = new History(suspicionLeastChecker())
-    history
-      .member('a')
-      .joins('b', 5)
-      .holds(claimOf('b', 'left', 6))
-      .judges('b', 'gone')
+    history.member('a').joins('b', 5).holds(claimOf('b', 'left', 6)).judges('b', 'gone')
     expect(history.found).toEqual([])
   })
 })

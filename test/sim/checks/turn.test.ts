@@ -34,10 +34,7 @@ describe('the checker of turns', () => {
   it('has nothing to say of one that cannot be reached, as pings to its address are to nobody', () => {
     expect(rounds(60, ({ c }) => void (c.reachable = false))).toEqual([])
     expect(rounds(60, ({ history }) => void (history.isLost = true))).toEqual([])
-    const reachableFrom =
-      (from: number) =>
-      ({ c }: Cluster, index: number): void =>
-        void (c.reachable = index >= from)
+    const reachableFrom = (from: number) => ({ c }: Cluster, index: number): void => void (c.reachable = index >= from)
     expect(rounds(40, reachableFrom(33))).toEqual([])
     expect(rounds(47, reachableFrom(33))).toEqual(PASSED_OVER)
   })
@@ -62,8 +59,7 @@ describe('the checker of turns', () => {
   it('counts from when one came or came back, and nothing of who is gone or does not run', () => {
     const leaves = ({ a }: Cluster): unknown => a.holds(claimOf('c', 'failed', 1)).judges('c', 'gone')
     expect(rounds(40, (cluster, index) => index === 5 && leaves(cluster))).toEqual([])
-    const returns = (cluster: Cluster, index: number): unknown =>
-      index === 8 && (leaves(cluster), cluster.a.joins('c', 2))
+    const returns = (cluster: Cluster, index: number): unknown => index === 8 && (leaves(cluster), cluster.a.joins('c', 2))
     expect(rounds(18, returns)).toEqual([])
     expect(rounds(24, returns)).not.toEqual([])
     expect(rounds(40, ({ c }) => void (c.running = false))).toEqual([])

@@ -15,11 +15,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 interface Played {
   readonly scenario: Scenario
   readonly report: PlayReport
-  readonly timeline: readonly {
-    readonly event: string
-    readonly about: readonly string[]
-    readonly observers: number
-  }[]
+  readonly timeline: readonly { readonly event: string; readonly about: readonly string[]; readonly observers: number }[]
 }
 
 async function played(line: string): Promise<Played> {
@@ -43,34 +39,12 @@ async function hosts(line: string, what: Step['do']): Promise<readonly string[]>
 
 describe('The scenario of a command line', () => {
   it('has all that its arguments say, in the order of the times', async () => {
-    const { scenario, report } = await played(
-      '--members 9 --seed 7 --warm --latency 0.2..1 --network loss=5% --profile lan --set probeTimeoutMs=400 ' +
-        '--partition 50/50@5s..9s --cut m0/m1@1s..2s --crash 1@2s --restart 1@3s --move m1@4s --exit m6@8s --vanish m7@9s --leave m8@9s --add 2@1s --pause 1@2s..3s --block 1@3s..4s --busy 2@6s..8s',
-    )
-    expect(scenario).toMatchObject({
-      seed: 7,
-      members: 9,
-      warm: true,
-      settings: { profile: 'lan', probeTimeoutMs: 400 },
-      network: { latencyMs: [0.2, 1], loss: 0.05 },
-    })
+    const { scenario, report } = await played('--members 9 --seed 7 --warm --latency 0.2..1 --network loss=5% --profile lan --set probeTimeoutMs=400 '
+      + '--partition 50/50@5s..9s --cut m0/m1@1s..2s --crash 1@2s --restart 1@3s --move m1@4s --exit m6@8s --vanish m7@9s --leave m8@9s --add 2@1s --pause 1@2s..3s --block 1@3s..4s --busy 2@6s..8s')
+    expect(scenario).toMatchObject({ seed: 7, members: 9, warm: true, settings: { profile: 'lan', probeTimeoutMs: 400 }, network: { latencyMs: [0.2, 1], loss: 0.05 } })
     expect(scenario.steps.map(({ atMs, do: what }) => `${atMs} ${what}`)).toEqual([
-      '1000 cut',
-      '1000 add',
-      '1000 add',
-      '2000 heal',
-      '2000 crash',
-      '2000 pause',
-      '3000 restart',
-      '3000 block',
-      '4000 restart',
-      '5000 partition',
-      '6000 busy',
-      '6000 busy',
-      '8000 exit',
-      '9000 heal',
-      '9000 vanish',
-      '9000 leave',
+      '1000 cut', '1000 add', '1000 add', '2000 heal', '2000 crash', '2000 pause', '3000 restart', '3000 block', '4000 restart', '5000 partition', '6000 busy', '6000 busy', '8000 exit', '9000 heal',
+      '9000 vanish', '9000 leave',
     ])
     expect(report.outcome).toEqual({ ok: true })
   })
@@ -93,28 +67,18 @@ describe('The scenario of a command line', () => {
   })
 
   it('divides a cluster by names, and the rest in proportion', async () => {
-    expect(await steps('--members 4 --partition 50/50@1s..2s')).toEqual([
-      { atMs: 1000, do: 'partition', groups: [['m0', 'm1']] },
-      { atMs: 2000, do: 'heal' },
-    ])
-    expect((await steps('--members 6 --partition 1/m0,m5/3@1s..2s'))[0]).toMatchObject({
-      groups: [['m1'], ['m0', 'm5']],
-    })
+    expect(await steps('--members 4 --partition 50/50@1s..2s')).toEqual([{ atMs: 1000, do: 'partition', groups: [['m0', 'm1']] }, { atMs: 2000, do: 'heal' }])
+    expect((await steps('--members 6 --partition 1/m0,m5/3@1s..2s'))[0]).toMatchObject({ groups: [['m1'], ['m0', 'm5']] })
     expect((await steps('--members 6 --partition m0,m5@1s..2s'))[0]).toMatchObject({ groups: [['m0', 'm5']] })
     expect(await steps('--members 4 --cut m0/m1,m2@1s..2s')).toEqual([
-      { atMs: 1000, do: 'cut', from: ['m0'], to: ['m1', 'm2'] },
-      { atMs: 2000, do: 'heal', groups: [['m0'], ['m1', 'm2']] },
+      { atMs: 1000, do: 'cut', from: ['m0'], to: ['m1', 'm2'] }, { atMs: 2000, do: 'heal', groups: [['m0'], ['m1', 'm2']] },
     ])
   })
 
   it('lets faults of links last for a minute if nothing has a time, and says when they are over', async () => {
     const { output } = await said('run --members 3 --loss 20% --network duplication=0.1')
     expect(output).toMatch(/^ *60\.0 s {2}= fault-free phase: no more loss, duplication or other faults$/m)
-    const quiet = await Promise.all(
-      ['', '--loss 5% --for 7s', '--loss 5% --crash 1@9s'].map(
-        async (line) => (await played(`--members 3 ${line}`)).report.quietFromMs,
-      ),
-    )
+    const quiet = await Promise.all(['', '--loss 5% --for 7s', '--loss 5% --crash 1@9s'].map(async (line) => (await played(`--members 3 ${line}`)).report.quietFromMs))
     expect(quiet).toEqual([0, 7000, 9000])
   })
 
@@ -137,10 +101,7 @@ describe('The scenario of a command line', () => {
     ['--add m9@20s', '--add m9@20s: must be 1 to 9999 new members'],
     ['--cut m0@1s..2s', '--cut m0@1s..2s: must be two groups'],
     ['--partition m0/m0@1s..2s', '--partition m0/m0@1s..2s: groups[1][0] must be in one group only'],
-    [
-      '--partition 50/50@1s..9s --cut m0/m1@5s..20s',
-      '--cut m0/m1@5s..20s: a partition may not overlap another or a cut',
-    ],
+    ['--partition 50/50@1s..9s --cut m0/m1@5s..20s', '--cut m0/m1@5s..20s: a partition may not overlap another or a cut'],
     ['--crash 1@20s --for 10s', '--for 10s: the last fault ends later, at 20s'],
     ['--scenario nowhere.json', '--scenario nowhere.json: ENOENT'],
     ['--scenario package.json', '--scenario package.json: the scenario has'],
@@ -160,35 +121,22 @@ describe('A run', () => {
     expect(report.quietFromMs).toBe(12_000)
     expect(parseScenario(readFileSync(file, 'utf8'))).toEqual(parseScenario(scenario))
     expect((await play(scenario)).traceHash).toBe(report.traceHash)
-    expect(await said(`run --scenario ${file} --trace-hash ${report.traceHash}`)).toMatchObject({
-      status: 'passed',
-      errors: '',
-    })
+    expect(await said(`run --scenario ${file} --trace-hash ${report.traceHash}`)).toMatchObject({ status: 'passed', errors: '' })
     expect(await said(`run --scenario ${file} --seed 8 --trace-hash ${report.traceHash}`)).toMatchObject({
-      status: 'hash',
-      errors: expect.stringContaining(`--trace-hash ${report.traceHash}: the trace hash of the run is `),
+      status: 'hash', errors: expect.stringContaining(`--trace-hash ${report.traceHash}: the trace hash of the run is `),
     })
   })
 
   it('writes down all that the trace hash covers, each item a line', async () => {
-    const [one = [], other, later = []] = await Promise.all(
-      [3, 3, 4].map(async (atS, index) => {
-        const file = join(folder, `${index}.txt`)
-        await played(`--members 4 --seed 7 --crash m3@${atS}s --trace ${file}`)
-        return readFileSync(file, 'utf8').split('\n')
-      }),
-    )
+    const [one = [], other, later = []] = await Promise.all([3, 3, 4].map(async (atS, index) => {
+      const file = join(folder, `${index}.txt`)
+      await played(`--members 4 --seed 7 --crash m3@${atS}s --trace ${file}`)
+      return readFileSync(file, 'utf8').split('\n')
+    }))
     expect(other).toEqual(one)
     expect(one[one.findIndex((line, index) => later[index] !== line)]).toBe('3000 ms: crash m3')
-    for (const shape of [
-      / ms: m0:7390 -> m1:7390 packet \d+, \d+ bytes [0-9a-f]{16}$/,
-      / ms: packet \d+ delivered$/,
-      /^stream host m0 1 rotation: \d+ numbers drawn$/,
-    ]) {
-      expect(
-        one.some((line) => shape.test(line)),
-        String(shape),
-      ).toBe(true)
+    for (const shape of [/ ms: m0:7390 -> m1:7390 packet \d+, \d+ bytes [0-9a-f]{16}$/, / ms: packet \d+ delivered$/, /^stream host m0 1 rotation: \d+ numbers drawn$/]) {
+      expect(one.some((line) => shape.test(line)), String(shape)).toBe(true)
     }
   })
 
@@ -216,20 +164,8 @@ describe('A run', () => {
   })
 
   it('shows of a crash where code threw', () => {
-    const outcome = {
-      ok: false,
-      kind: 'crash',
-      message: 'uncaught: a bug',
-      stack: 'Error: a bug\n    at tick (engine.ts:9:1)',
-      atMs: 9000,
-    } as const
-    expect(failureLines('', outcome, 80)).toEqual([
-      'FAILED: crash',
-      '  uncaught: a bug',
-      '',
-      '  Error: a bug',
-      '      at tick (engine.ts:9:1)',
-    ])
+    const outcome = { ok: false, kind: 'crash', message: 'uncaught: a bug', stack: 'Error: a bug\n    at tick (engine.ts:9:1)', atMs: 9000 } as const
+    expect(failureLines('', outcome, 80)).toEqual(['FAILED: crash', '  uncaught: a bug', '', '  Error: a bug', '      at tick (engine.ts:9:1)'])
   })
 })
 
@@ -239,10 +175,7 @@ describe('The timeline', () => {
     for (const atMs of [0, 500, 999, 1000, 5900, 10_900, 15_901]) timeline.note('suspect', 'm0', 'm3', atMs)
     timeline.note('join', 'm1', 'm2', 15_901)
     expect(timeline.groups.map(({ event, firstMs, lastMs, times }) => [event, firstMs, lastMs, times])).toEqual([
-      ['suspect', 0, 999, 3],
-      ['suspect', 1000, 10_900, 3],
-      ['suspect', 15_901, 15_901, 1],
-      ['join', 15_901, 15_901, 1],
+      ['suspect', 0, 999, 3], ['suspect', 1000, 10_900, 3], ['suspect', 15_901, 15_901, 1], ['join', 15_901, 15_901, 1],
     ])
   })
 

@@ -16,13 +16,9 @@ export function built(path: string): URL {
 }
 
 /** Runs the program as users do. */
-export function program(
-  line: string,
-): Promise<{ readonly code: unknown; readonly output: string; readonly errors: string }> {
+export function program(line: string): Promise<{ readonly code: unknown; readonly output: string; readonly errors: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [fileURLToPath(built('sim/cli/main.js')), ...line.split(' ')], (error, output, errors) =>
-      resolve({ code: error?.code ?? 0, output, errors }),
-    )
+    execFile(process.execPath, [fileURLToPath(built('sim/cli/main.js')), ...line.split(' ')], (error, output, errors) => resolve({ code: error?.code ?? 0, output, errors }))
   })
 }
 
@@ -48,33 +44,16 @@ export function fakeConsole(stepMs = 1): FakeConsole {
 }
 
 /** What the program says to a command line without quotes, or to its words, in a terminal of this width. */
-export async function said(
-  line: string | readonly string[],
-  columns = 80,
-): Promise<FakeConsole['written'] & { readonly status: string }> {
+export async function said(line: string | readonly string[], columns = 80): Promise<FakeConsole['written'] & { readonly status: string }> {
   const console = fakeConsole()
   const { output, errors } = console
   const words = typeof line === 'string' ? line.split(' ').filter((word) => word !== '') : line
-  const status = await runProgram(SIMULATOR, words, {
-    ...console,
-    output: { ...output, columns },
-    errors: { ...errors, columns },
-  })
+  const status = await runProgram(SIMULATOR, words, { ...console, output: { ...output, columns }, errors: { ...errors, columns } })
   return { status, ...console.written }
 }
 
 export function world(job: Job, given: Partial<Examined> = {}): Examined {
-  return {
-    ...job,
-    outcome: { ok: true },
-    faults: {},
-    ratio: 0.5,
-    outcomeHash: 'same',
-    traceHash: `hash of ${job.seed}`,
-    members: 3,
-    virtualMs: 1000,
-    ...given,
-  }
+  return { ...job, outcome: { ok: true }, faults: {}, ratio: 0.5, outcomeHash: 'same', traceHash: `hash of ${job.seed}`, members: 3, virtualMs: 1000, ...given }
 }
 
 export function failed(job: Job, kind: FailureKind = 'safety'): Examined {

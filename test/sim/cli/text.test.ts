@@ -14,39 +14,16 @@ describe('Text for terminals', () => {
   })
 
   it('ends however narrow it is', () => {
-    expect(
-      wrapped(`${' '.repeat(30)}one two three`, 20, 30)
-        .join('')
-        .replaceAll(' ', ''),
-    ).toBe('onetwothree')
+    expect(wrapped(`${' '.repeat(30)}one two three`, 20, 30).join('').replaceAll(' ', '')).toBe('onetwothree')
   })
 
   it('aligns the first column left and numbers right', () => {
-    expect(
-      columns([
-        ['fault', 'worlds'],
-        ['loss', '5'],
-        ['cut', '1,000'],
-      ]),
-    ).toEqual(['fault  worlds', 'loss        5', 'cut     1,000'])
+    expect(columns([['fault', 'worlds'], ['loss', '5'], ['cut', '1,000']])).toEqual(['fault  worlds', 'loss        5', 'cut     1,000'])
   })
 
   it('writes times and numbers as people read them', () => {
-    expect([0, 0.25, 606.4, 1500, 90_000, 120_000, 9_000_000].map(duration)).toEqual([
-      '0 ms',
-      '0.25 ms',
-      '606 ms',
-      '1.5 s',
-      '90 s',
-      '2 min',
-      '2.5 h',
-    ])
-    expect([grouped(1_234_567), grouped(1234.56, 1), counted(1, 'seed'), counted(2000, 'seed')]).toEqual([
-      '1,234,567',
-      '1,234.6',
-      '1 seed',
-      '2,000 seeds',
-    ])
+    expect([0, 0.25, 606.4, 1500, 90_000, 120_000, 9_000_000].map(duration)).toEqual(['0 ms', '0.25 ms', '606 ms', '1.5 s', '90 s', '2 min', '2.5 h'])
+    expect([grouped(1_234_567), grouped(1234.56, 1), counted(1, 'seed'), counted(2000, 'seed')]).toEqual(['1,234,567', '1,234.6', '1 seed', '2,000 seeds'])
   })
 
   it('writes many names that follow one another as a range', () => {
@@ -55,9 +32,7 @@ describe('Text for terminals', () => {
   })
 
   it('is as wide as the terminal, from 40 to 80 columns', () => {
-    expect([undefined, 0, 20, 60, 200].map((columns) => widthOf({ columns, write: () => true }))).toEqual([
-      80, 80, 40, 60, 80,
-    ])
+    expect([undefined, 0, 20, 60, 200].map((columns) => widthOf({ columns, write: () => true }))).toEqual([80, 80, 40, 60, 80])
   })
 })
 

@@ -14,22 +14,14 @@ const FOLDER = new URL('.', import.meta.url)
 const FOUND: Readonly<Record<string, string>> = {
   'a-balancer-that-keeps-sides-apart': 'two sides meet though the balancer leads each member to one of its own side',
   'a-helper-of-the-same-name': 'a member does not choose itself for an indirect ping',
-  'a-stuck-stream-to-a-restarted-peer':
-    'the warning is repeated for the new instance, although the minute has not passed',
-  'a-suspend-that-both-clocks-miss':
-    'a skipped message gets its publisher’s gap, although it seems older than the subscription',
-  'a-restart-in-the-moment-of-a-pause':
-    'the standstill of a process is not that of its successor, which begins in the same millisecond',
-  'claims-that-share-no-datagram':
-    'a member that is back from an outage tells its suspects, although their large claims do not fit beside its own',
-  'last-words-in-the-moment-of-a-restart':
-    'what a process said last is not answered to its successor, which begins in the same millisecond',
-  'an-uplink-that-suddenly-slows':
-    'a publisher does not suspect subscribers whose pings are queued behind its own data',
-  'two-lives-of-one-millisecond':
-    'a process that started in the same millisecond as its predecessor, by a clock set back meanwhile, is another one',
-  'two-that-neither-reaches':
-    'two members that are alone find each other through a balancer, though both advertise what the other cannot use',
+  'a-stuck-stream-to-a-restarted-peer': 'the warning is repeated for the new instance, although the minute has not passed',
+  'a-suspend-that-both-clocks-miss': 'a skipped message gets its publisher’s gap, although it seems older than the subscription',
+  'a-restart-in-the-moment-of-a-pause': 'the standstill of a process is not that of its successor, which begins in the same millisecond',
+  'claims-that-share-no-datagram': 'a member that is back from an outage tells its suspects, although their large claims do not fit beside its own',
+  'last-words-in-the-moment-of-a-restart': 'what a process said last is not answered to its successor, which begins in the same millisecond',
+  'an-uplink-that-suddenly-slows': 'a publisher does not suspect subscribers whose pings are queued behind its own data',
+  'two-lives-of-one-millisecond': 'a process that started in the same millisecond as its predecessor, by a clock set back meanwhile, is another one',
+  'two-that-neither-reaches': 'two members that are alone find each other through a balancer, though both advertise what the other cannot use',
   'two-of-one-name-that-ask-each-other': 'only the younger one ends, and not both',
 }
 
@@ -42,9 +34,7 @@ describe('A world that the swarm found something in holds now:', () => {
   })
 
   it('and no file beside this one lacks its sentence', () => {
-    const files = readdirSync(FOLDER)
-      .filter((file) => file.endsWith('.json'))
-      .map((file) => file.replace(/\.json$/, ''))
+    const files = readdirSync(FOLDER).filter((file) => file.endsWith('.json')).map((file) => file.replace(/\.json$/, ''))
     expect(files.sort()).toEqual(Object.keys(FOUND).sort())
   })
 })

@@ -12,26 +12,12 @@ describe('The journal', () => {
         journal.disturbed('pause m0')
         journal.note('fault', '', 'pause', 'm0')
       }
-      if (ms === 200)
-        for (const kind of ['lease', 'gap', 'stall', 'connection', 'member'] as const)
-          journal.note(kind, 'm1', 'rare', kind)
+      if (ms === 200) for (const kind of ['lease', 'gap', 'stall', 'connection', 'member'] as const) journal.note(kind, 'm1', 'rare', kind)
       for (const kind of ['call', 'presence', 'log'] as const) journal.note(kind, 'm2', kind, `${ms}`)
       journal.request('m2', `GET /${ms}`)
     }
     const { message } = journal.error('SIMULATION_FINALLY', 'lost')
-    const wanted = [
-      'log 99',
-      'pause m0',
-      'call 100',
-      'rare lease',
-      'rare gap',
-      'rare stall',
-      'rare connection',
-      'rare member',
-      'call 2999',
-      'presence 2999',
-      'log 2999',
-    ]
+    const wanted = ['log 99', 'pause m0', 'call 100', 'rare lease', 'rare gap', 'rare stall', 'rare connection', 'rare member', 'call 2999', 'presence 2999', 'log 2999']
     expect(message).toMatch(new RegExp(wanted.join('.*'), 's'))
     expect(message).toContain('m1: rare lease  [298 omitted before]')
     expect(message.split('\n')).toHaveLength(40)
@@ -45,18 +31,8 @@ describe('The journal', () => {
     journal.note('member', 'm0', 'leave', 'm2', 'm2')
     journal.note('fault', '', 'heal', 'everything')
     for (let count = 0; count < 5; count++) journal.note('member', 'm0', 'leave', 'm2', 'm2')
-    expect(
-      journal
-        .error('SIMULATION_FINALLY', 'lost')
-        .message.split('\n')
-        .slice(3)
-        .map((line) => line.slice(16)),
-    ).toEqual([
-      'm0: leave m2 (also m1, until 0 ms)',
-      'm0: join m2',
-      'm0: leave m2',
-      'heal everything',
-      'm0: leave m2 (5 times, until 0 ms)',
+    expect(journal.error('SIMULATION_FINALLY', 'lost').message.split('\n').slice(3).map((line) => line.slice(16))).toEqual([
+      'm0: leave m2 (also m1, until 0 ms)', 'm0: join m2', 'm0: leave m2', 'heal everything', 'm0: leave m2 (5 times, until 0 ms)',
     ])
   })
 
@@ -71,15 +47,7 @@ describe('The journal', () => {
     const [, ...lines] = journal.error('SIMULATION_FINALLY', 'lost').message.split('\n').slice(1)
     expect(lines[0]).toBe('The requests around "crash m1" at 20.000 ms, and the last ones:')
     expect(lines.slice(1).map((line) => /(\/\d+|\d+ more)/.exec(line)?.[0])).toEqual([
-      '/18',
-      '/19',
-      '/20',
-      '/21',
-      '74 more',
-      '/96',
-      '/97',
-      '/98',
-      '/99',
+      '/18', '/19', '/20', '/21', '74 more', '/96', '/97', '/98', '/99',
     ])
   })
 

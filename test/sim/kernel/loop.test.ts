@@ -53,9 +53,7 @@ describe('the event loop', () => {
     const order: string[] = []
     at(1, () => {
       settling.touch()
-      void Promise.resolve()
-        .then(() => Promise.resolve())
-        .then(() => order.push('settled'))
+      void Promise.resolve().then(() => Promise.resolve()).then(() => order.push('settled'))
     })
     at(1, () => order.push('second event'))
     for (let ms = 2; ms < 100; ms++) at(ms, () => {})
@@ -127,21 +125,20 @@ describe('the event loop', () => {
   })
 
   it.each([
-    ['true, later', () => Promise.resolve(true), 'a Promise'],
-    ['nothing, ever', () => Promise.reject(new Error('no')), 'a Promise'],
-    ['nothing', () => undefined, 'undefined'],
-    ['a number', () => 1, '1'],
-  ])('fails where a test answers neither true nor false at once, but %s', async (_what, answer, got) => {
-    const test = answer as unknown as () => boolean
-    const refused = (what: string): unknown => ({
-      code: 'SIMULATION_OPTIONS',
-      message: expect.stringMatching(`^${what}: the test must return true or false synchronously; got ${got}\n`),
-    })
-    const always = made()
-    always.loop.always('it holds', test)
-    await expect(always.loop.advance(1)).rejects.toMatchObject(refused('always "it holds"') as object)
-    await expect(made().loop.advance(1, test)).rejects.toMatchObject(refused('the condition of runUntil') as object)
-  })
+    ['true, later', () => Promise.resolve(true), 'a Promise'], ['nothing, ever', () => Promise.reject(new Error('no')), 'a Promise'],
+    ['nothing', () => undefined, 'undefined'], ['a number', () => 1, '1'],
+  ])(
+    'fails where a test answers neither true nor false at once, but %s', async (_what, answer, got) => {
+      const test = answer as unknown as () => boolean
+      const refused = (what: string): unknown => ({
+        code: 'SIMULATION_OPTIONS', message: expect.stringMatching(`^${what}: the test must return true or false synchronously; got ${got}\n`),
+      })
+      const always = made()
+      always.loop.always('it holds', test)
+      await expect(always.loop.advance(1)).rejects.toMatchObject(refused('always "it holds"') as object)
+      await expect(made().loop.advance(1, test)).rejects.toMatchObject(refused('the condition of runUntil') as object)
+    },
+  )
 
   it('fails if an invariant is false before the first event, whatever is waited for, or when the time is over', async () => {
     const atOnce = made()
@@ -154,10 +151,7 @@ describe('the event loop', () => {
     await between.loop.advance(10)
     sound = false
     between.at(20, () => expect.unreachable())
-    await expect(between.loop.advance(30, () => true)).rejects.toMatchObject({
-      code: 'SIMULATION_ALWAYS',
-      checker: 'it is sound',
-    })
+    await expect(between.loop.advance(30, () => true)).rejects.toMatchObject({ code: 'SIMULATION_ALWAYS', checker: 'it is sound' })
 
     const late = made()
     late.loop.always('it is early', () => late.scheduler.nowMs < 10)
@@ -177,19 +171,13 @@ describe('the event loop', () => {
     const { loop, scheduler, at } = made(100)
     const again = (): void => at(scheduler.nowMs, again)
     at(1, again)
-    await expect(loop.advance(10)).rejects.toMatchObject({
-      code: 'SIMULATION_STUCK',
-      message: expect.stringContaining('101 events at one time'),
-    })
+    await expect(loop.advance(10)).rejects.toMatchObject({ code: 'SIMULATION_STUCK', message: expect.stringContaining('101 events at one time') })
   })
 
   it('fails if waits that take no time keep another from ending', async () => {
     const { loop } = made(100)
     const poll = async (): Promise<unknown> => (await loop.advance(10, () => true, 'call')) && poll()
-    const stuck = {
-      code: 'SIMULATION_STUCK',
-      message: expect.stringContaining('11 calls in a row took no time while sim.settle() was waiting'),
-    }
+    const stuck = { code: 'SIMULATION_STUCK', message: expect.stringContaining('11 calls in a row took no time while sim.settle() was waiting') }
     await expect(Promise.all([loop.advance(10, () => false, 'settle'), poll()])).rejects.toMatchObject(stuck)
   })
 

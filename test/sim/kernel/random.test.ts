@@ -36,21 +36,17 @@ describe('the generator', () => {
 
 describe('streams', () => {
   it('give the same numbers for the same seed and labels', () => {
-    fc.assert(
-      fc.property(fc.maxSafeInteger(), fc.array(label), (seed, labels) => {
-        expect(draws(8, seed, ...labels)).toEqual(draws(8, seed, ...labels))
-      }),
-    )
+    fc.assert(fc.property(fc.maxSafeInteger(), fc.array(label), (seed, labels) => {
+      expect(draws(8, seed, ...labels)).toEqual(draws(8, seed, ...labels))
+    }))
   })
 
   it('differ in every number where seed or labels differ', () => {
     const stream = fc.tuple(fc.maxSafeInteger(), fc.array(label))
-    fc.assert(
-      fc.property(stream, stream, ([seed, labels], [other, others]) => {
-        fc.pre(seed !== other || JSON.stringify(labels.map(String)) !== JSON.stringify(others.map(String)))
-        expect(draws(4, seed, ...labels)).not.toEqual(draws(4, other, ...others))
-      }),
-    )
+    fc.assert(fc.property(stream, stream, ([seed, labels], [other, others]) => {
+      fc.pre(seed !== other || JSON.stringify(labels.map(String)) !== JSON.stringify(others.map(String)))
+      expect(draws(4, seed, ...labels)).not.toEqual(draws(4, other, ...others))
+    }))
   })
 
   it('differ for the same letters divided into other labels', () => {
@@ -62,16 +58,7 @@ describe('streams', () => {
   })
 
   it('use all of a seed, also beyond 32 bits and below zero', () => {
-    const seeds = [
-      0,
-      1,
-      -1,
-      0x1_0000_0000,
-      0x1_0000_0000 + 1,
-      -0x1_0000_0000,
-      Number.MAX_SAFE_INTEGER,
-      Number.MIN_SAFE_INTEGER,
-    ]
+    const seeds = [0, 1, -1, 0x1_0000_0000, 0x1_0000_0000 + 1, -(0x1_0000_0000), Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER]
     expect(new Set(seeds.map((seed) => draws(2, seed, 'x').join())).size).toBe(seeds.length)
   })
 
@@ -101,25 +88,13 @@ describe('The streams of a run', () => {
     streams.open('silent')
     for (let index = 0; index < 7; index++) one.uint32()
     for (let index = 0; index < 4; index++) two.uint32()
-    expect([...streams.draws()]).toEqual([
-      ['one', 7],
-      ['two 2', 4],
-    ])
+    expect([...streams.draws()]).toEqual([['one', 7], ['two 2', 4]])
   })
 
   it('are part of the hash: one more number drawn changes it, although nothing else differs', () => {
     const trace = new Trace()
     trace.command(1, 'crash m1')
-    const hashes = [
-      [],
-      [['one', 7]],
-      [['one', 8]],
-      [['two', 7]],
-      [
-        ['one', 7],
-        ['two', 1],
-      ],
-    ] as const
+    const hashes = [[], [['one', 7]], [['one', 8]], [['two', 7]], [['one', 7], ['two', 1]]] as const
     expect(new Set(hashes.map((draws) => trace.hashWith(draws))).size).toBe(hashes.length)
     expect(trace.hashWith([])).toBe(trace.hash)
   })

@@ -21,55 +21,51 @@ describe('the scheduler', () => {
   it('runs tasks by time, and those due at one time in the order in which they were scheduled, whatever was cancelled', () => {
     const dueMs = fc.oneof(fc.nat(5), fc.double({ min: 0, max: 5, noNaN: true }))
     const plan = fc.array(fc.record({ dueMs, cancelled: fc.boolean() }))
-    fc.assert(
-      fc.property(plan, fc.array(fc.nat()), (asked, cancelOrder) => {
-        const scheduler = new Scheduler()
-        const ran: number[] = []
-        const tasks = asked.map(({ dueMs }, index) => {
-          const task = new Call(() => {
-            expect(scheduler.nowMs).toBe(dueMs)
-            ran.push(index)
-          })
-          scheduler.schedule(task, dueMs)
-          return task
+    fc.assert(fc.property(plan, fc.array(fc.nat()), (asked, cancelOrder) => {
+      const scheduler = new Scheduler()
+      const ran: number[] = []
+      const tasks = asked.map(({ dueMs }, index) => {
+        const task = new Call(() => {
+          expect(scheduler.nowMs).toBe(dueMs)
+          ran.push(index)
         })
-        const doomed = asked.flatMap(({ cancelled }, index) => (cancelled ? [index] : []))
-        doomed.sort((a, b) => (cancelOrder[a] ?? 0) - (cancelOrder[b] ?? 0))
-        for (const index of doomed) scheduler.cancel(tasks[index] as Task)
-        expect(scheduler.size).toBe(asked.length - doomed.length)
-        runAll(scheduler)
-        const expected = asked
-          .map(({ dueMs, cancelled }, index) => ({ dueMs, cancelled, index }))
-          .filter(({ cancelled }) => !cancelled)
-          .sort((a, b) => a.dueMs - b.dueMs || a.index - b.index)
-        expect(ran).toEqual(expected.map(({ index }) => index))
-      }),
-    )
+        scheduler.schedule(task, dueMs)
+        return task
+      })
+      const doomed = asked.flatMap(({ cancelled }, index) => (cancelled ? [index] : []))
+      doomed.sort((a, b) => (cancelOrder[a] ?? 0) - (cancelOrder[b] ?? 0))
+      for (const index of doomed) scheduler.cancel(tasks[index] as Task)
+      expect(scheduler.size).toBe(asked.length - doomed.length)
+      runAll(scheduler)
+      const expected = asked
+        .map(({ dueMs, cancelled }, index) => ({ dueMs, cancelled, index }))
+        .filter(({ cancelled }) => !cancelled)
+        .sort((a, b) => a.dueMs - b.dueMs || a.index - b.index)
+      expect(ran).toEqual(expected.map(({ index }) => index))
+    }))
   })
 
   it('keeps the order when tasks schedule and cancel others while they run', () => {
-    fc.assert(
-      fc.property(fc.array(fc.tuple(fc.nat(3), fc.nat(3), fc.nat(40)), { maxLength: 40 }), (steps) => {
-        const scheduler = new Scheduler()
-        const seen: [number, number][] = []
-        const waiting: Task[] = []
-        let budget = 200
-        const plan = (afterMs: number, again: number, cancels: number): void => {
-          const task: Task = new Call(() => {
-            seen.push([task.dueMs, task.order])
-            const victim = waiting[cancels]
-            if (victim !== undefined) scheduler.cancel(victim)
-            if (budget-- > 0) plan(again, afterMs, cancels + 1)
-          })
-          waiting.push(task)
-          scheduler.schedule(task, scheduler.nowMs + afterMs)
-        }
-        for (const [afterMs, again, cancels] of steps) plan(afterMs, again, cancels)
-        runAll(scheduler)
-        expect(seen).toEqual([...seen].sort((a, b) => a[0] - b[0] || a[1] - b[1]))
-        expect(new Set(seen.map(([, order]) => order)).size).toBe(seen.length)
-      }),
-    )
+    fc.assert(fc.property(fc.array(fc.tuple(fc.nat(3), fc.nat(3), fc.nat(40)), { maxLength: 40 }), (steps) => {
+      const scheduler = new Scheduler()
+      const seen: [number, number][] = []
+      const waiting: Task[] = []
+      let budget = 200
+      const plan = (afterMs: number, again: number, cancels: number): void => {
+        const task: Task = new Call(() => {
+          seen.push([task.dueMs, task.order])
+          const victim = waiting[cancels]
+          if (victim !== undefined) scheduler.cancel(victim)
+          if (budget-- > 0) plan(again, afterMs, cancels + 1)
+        })
+        waiting.push(task)
+        scheduler.schedule(task, scheduler.nowMs + afterMs)
+      }
+      for (const [afterMs, again, cancels] of steps) plan(afterMs, again, cancels)
+      runAll(scheduler)
+      expect(seen).toEqual([...seen].sort((a, b) => a[0] - b[0] || a[1] - b[1]))
+      expect(new Set(seen.map(([, order]) => order)).size).toBe(seen.length)
+    }))
   })
 
   it('has room for thousands of tasks', () => {
@@ -128,30 +124,17 @@ describe('The cause of what happens', () => {
     scheduler.runNext()
     causes.push(scheduler.doing.cause())
     scheduler.runNext()
-    expect(causes).toEqual([
-      { by: 'start' },
-      { by: 'timer', dueMs: 5 },
-      { by: 'timer', dueMs: 5 },
-      { by: 'timer', dueMs: 7 },
-    ])
+    expect(causes).toEqual([{ by: 'start' }, { by: 'timer', dueMs: 5 }, { by: 'timer', dueMs: 5 }, { by: 'timer', dueMs: 7 }])
   })
 
   it('is told in words', () => {
     const causes: readonly Cause[] = [
-      { by: 'start' },
-      { by: 'command', words: 'crash m3' },
-      { by: 'appointment' },
-      { by: 'timer', dueMs: 1.5 },
-      { by: 'packet', number: 8, from: 'm1', sentMs: 2 },
-      { by: 'refusal' },
+      { by: 'start' }, { by: 'command', words: 'crash m3' }, { by: 'appointment' }, { by: 'timer', dueMs: 1.5 },
+      { by: 'packet', number: 8, from: 'm1', sentMs: 2 }, { by: 'refusal' },
     ]
     expect(causes.map(causeWords)).toEqual([
-      'as the members start',
-      'on the command: crash m3',
-      'by a callback of the user',
-      'by a timer due at 1.500 ms',
-      'by packet 8 from m1, sent at 2.000 ms',
-      'by an ICMP port unreachable',
+      'as the members start', 'on the command: crash m3', 'by a callback of the user', 'by a timer due at 1.500 ms',
+      'by packet 8 from m1, sent at 2.000 ms', 'by an ICMP port unreachable',
     ])
   })
 })

@@ -50,10 +50,7 @@ const WAYS: Readonly<Record<string, (resolve: (value?: unknown) => void) => void
 const OLDER = Promise.resolve()
 
 /** The moment of the resolution, and the moment that what waited for it had come to. */
-async function moments(
-  occasion: Occasion,
-  way: (resolve: (value?: unknown) => void) => void,
-): Promise<readonly [number, number]> {
+async function moments(occasion: Occasion, way: (resolve: (value?: unknown) => void) => void): Promise<readonly [number, number]> {
   const sim = new Simulation({ seed: 1 })
   let resolvedMs = NaN
   let wentOnMs = NaN
@@ -75,9 +72,7 @@ async function moments(
 }
 
 describe('A promise that is resolved', () => {
-  const cases = Object.entries(OCCASIONS).flatMap(([from, occasion]) =>
-    Object.entries(WAYS).map(([how, way]) => ({ from, occasion, how, way })),
-  )
+  const cases = Object.entries(OCCASIONS).flatMap(([from, occasion]) => Object.entries(WAYS).map(([how, way]) => ({ from, occasion, how, way })))
 
   it.each(cases)('by $from, $how, goes on before the next event', async ({ occasion, way }) => {
     const [resolvedMs, wentOnMs] = await moments(occasion, way)
@@ -92,16 +87,13 @@ describe('A promise that is resolved', () => {
       let isResolved = false
       sim.at(5_000, () => order.push('event'))
       sim.at(5_000, () => order.push('next event'))
-      void sim.runUntil(
-        () => {
-          if (order.length > 0 && !isResolved) {
-            isResolved = true
-            way(resolve)
-          }
-          return sim.now > 5_000
-        },
-        { withinMs: 10_000 },
-      )
+      void sim.runUntil(() => {
+        if (order.length > 0 && !isResolved) {
+          isResolved = true
+          way(resolve)
+        }
+        return sim.now > 5_000
+      }, { withinMs: 10_000 })
     })
     await resolved
     expect(order).toEqual(['event'])

@@ -66,16 +66,7 @@ describe('the trace hash', () => {
   })
 
   it('changes with the order of what happens', () => {
-    expectDifferent(
-      (trace) => {
-        trace.command(1, 'a')
-        trace.command(1, 'b')
-      },
-      (trace) => {
-        trace.command(1, 'b')
-        trace.command(1, 'a')
-      },
-    )
+    expectDifferent((trace) => { trace.command(1, 'a'); trace.command(1, 'b') }, (trace) => { trace.command(1, 'b'); trace.command(1, 'a') })
   })
 
   it('changes with each part of what a member tells of others', () => {
@@ -116,10 +107,7 @@ describe('the trace hash', () => {
   it('has a line of text for each thing that it covers', () => {
     const lines: string[] = []
     const trace = new Trace()
-    trace.watch(
-      (line) => lines.push(line),
-      (number) => (number === -1 ? 'nobody' : `m${number}`),
-    )
+    trace.watch((line) => lines.push(line), (number) => (number === -1 ? 'nobody' : `m${number}`))
     trace.command(0.1, 'crash m1')
     trace.sent(1.5, 7, 0, 7390, -1, 7391, BYTES)
     trace.ended(1.5, 7, 'unanswered', undefined)

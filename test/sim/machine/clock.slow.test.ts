@@ -11,11 +11,7 @@ describe('The clocks of a machine', () => {
     const clock = new MachineClock(scheduler)
     for (const ms of [0, 0.1, 0.1 + 0.2, 1_234.567_89, 3_600_000.000_1]) {
       scheduler.advanceTo(ms)
-      expect([clock.now(), clock.wall(), clock.dueMs(0.3)]).toEqual([
-        ms,
-        WALL_CLOCK_AT_START_MS + Math.floor(ms),
-        ms + 0.3,
-      ])
+      expect([clock.now(), clock.wall(), clock.dueMs(0.3)]).toEqual([ms, WALL_CLOCK_AT_START_MS + Math.floor(ms), ms + 0.3])
     }
   })
 
@@ -59,24 +55,22 @@ describe('The clocks of a machine', () => {
       leapMs: fc.integer({ min: -1_000_000, max: 1_000_000 }),
       waitMs: fc.double({ min: 0, max: 1e7, noNaN: true }),
     })
-    fc.assert(
-      fc.property(fc.nat(1_000_000_000), fc.array(what, { maxLength: 20 }), (upForMs, steps) => {
-        const scheduler = new Scheduler()
-        const clock = new MachineClock(scheduler)
-        setClock(clock, { upForMs, perMillion: 1 })
-        for (const { drift, leapMs, waitMs } of steps) {
-          if (drift !== undefined) clock.drift(drift)
-          const before = clock.now()
-          clock.leapWall(leapMs)
-          expect(clock.now()).toBe(before)
-          const dueMs = clock.dueMs(waitMs)
-          scheduler.advanceTo(dueMs)
-          const lateMs = clock.now() - (before + waitMs)
-          expect(lateMs).toBeGreaterThanOrEqual(0)
-          expect(lateMs).toBeLessThan(0.001)
-        }
-      }),
-    )
+    fc.assert(fc.property(fc.nat(1_000_000_000), fc.array(what, { maxLength: 20 }), (upForMs, steps) => {
+      const scheduler = new Scheduler()
+      const clock = new MachineClock(scheduler)
+      setClock(clock, { upForMs, perMillion: 1 })
+      for (const { drift, leapMs, waitMs } of steps) {
+        if (drift !== undefined) clock.drift(drift)
+        const before = clock.now()
+        clock.leapWall(leapMs)
+        expect(clock.now()).toBe(before)
+        const dueMs = clock.dueMs(waitMs)
+        scheduler.advanceTo(dueMs)
+        const lateMs = clock.now() - (before + waitMs)
+        expect(lateMs).toBeGreaterThanOrEqual(0)
+        expect(lateMs).toBeLessThan(0.001)
+      }
+    }))
   })
 })
 
@@ -85,8 +79,7 @@ describe('The timers of a machine that drifts', () => {
     const world = new VirtualWorld()
     const process = world.process('a')
     const fired: string[] = []
-    const note = (name: string) => (): void =>
-      void fired.push(`${name} at ${world.scheduler.nowMs.toFixed(3)}, ${process.now().toFixed(3)} here`)
+    const note = (name: string) => (): void => void fired.push(`${name} at ${world.scheduler.nowMs.toFixed(3)}, ${process.now().toFixed(3)} here`)
     process.timer(100, note('before'))
     process.timer(30, note('soon'))
     const cancelled = process.timer(60, note('cancelled'))
@@ -97,11 +90,7 @@ describe('The timers of a machine that drifts', () => {
     world.runTo(120)
     process.drift(0)
     world.runTo(1_000)
-    expect(fired).toEqual([
-      'soon at 30.000, 30.000 here',
-      'before at 135.000, 100.000 here',
-      'behind at 185.000, 150.000 here',
-    ])
+    expect(fired).toEqual(['soon at 30.000, 30.000 here', 'before at 135.000, 100.000 here', 'behind at 185.000, 150.000 here'])
   })
 
   it('that came due while it stood still stay due', () => {
@@ -147,17 +136,11 @@ describe('A cluster whose clocks differ', () => {
   it('refuses clock options that no machine has', () => {
     const sim = new Simulation({ seed: 1 })
     const refusal = (message: string): unknown => expect.objectContaining({ code: 'SIMULATION_OPTIONS', message })
-    expect(() => sim.driftClock('m1', 500_001)).toThrow(
-      refusal('drift must be from -500000 to 500000 millionths, not 500001'),
-    )
+    expect(() => sim.driftClock('m1', 500_001)).toThrow(refusal('drift must be from -500000 to 500000 millionths, not 500001'))
     expect(() => sim.leapWallClock('m1', NaN)).toThrow(expect.objectContaining({ code: 'SIMULATION_OPTIONS' }))
     sim.setWallClock('m1', 1_000)
-    expect(() => sim.leapWallClock('m1', -1_001)).toThrow(
-      refusal('leap must be from -1000 to 1577880000000 ms, not -1001'),
-    )
-    expect(() => new Simulation({ seed: 1, clocks: () => ({ upForMs: -1 }) })).toThrow(
-      refusal('upForMs must be from 0 to 1000000000 ms, not -1'),
-    )
+    expect(() => sim.leapWallClock('m1', -1_001)).toThrow(refusal('leap must be from -1000 to 1577880000000 ms, not -1001'))
+    expect(() => new Simulation({ seed: 1, clocks: () => ({ upForMs: -1 }) })).toThrow(refusal('upForMs must be from 0 to 1000000000 ms, not -1'))
     expect(() => sim.driftClock('x', 1)).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST' }))
   })
 })

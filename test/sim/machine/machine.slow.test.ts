@@ -17,22 +17,11 @@ describe('A machine that moves', () => {
       moving.move()
       addresses.push(moving.address)
     }
-    expect([0, 1, 255, 256, 257].map((moves) => addresses[moves])).toEqual([
-      '10.0.0.4',
-      '10.1.0.4',
-      '10.255.0.4',
-      '11.0.0.4',
-      '11.1.0.4',
-    ])
+    expect([0, 1, 255, 256, 257].map((moves) => addresses[moves])).toEqual(['10.0.0.4', '10.1.0.4', '10.255.0.4', '11.0.0.4', '11.1.0.4'])
     expect(addresses.at(-1)).toBe('223.255.0.4')
     expect(new Set(addresses).size).toBe(MOST_MOVES + 1)
     expect(addresses.filter((address) => !isHost(address) || address.startsWith('127.'))).toEqual([])
-    expect(() => moving.move()).toThrow(
-      expect.objectContaining({
-        code: 'SIMULATION_HOST',
-        message: 'm3 has used all of its 54528 addresses; restart it without newAddress',
-      }),
-    )
+    expect(() => moving.move()).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST', message: 'm3 has used all of its 54528 addresses; restart it without newAddress' }))
     expect(moving.address).toBe('223.255.0.4')
   })
 

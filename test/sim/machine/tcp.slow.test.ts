@@ -19,20 +19,12 @@ class Side {
 
   take(connection: TcpConnection): void {
     this.connection = connection
-    connection.events = {
-      opened: () => this.#tell('opened'),
-      readable: () => this.read(),
-      failed: (code) => this.#tell(code),
-    }
+    connection.events = { opened: () => this.#tell('opened'), readable: () => this.read(), failed: (code) => this.#tell(code) }
     this.read()
   }
 
   read(): void {
-    for (
-      let part = this.reads ? this.connection?.read() : undefined;
-      part !== undefined;
-      part = this.connection?.read()
-    ) {
+    for (let part = this.reads ? this.connection?.read() : undefined; part !== undefined; part = this.connection?.read()) {
       if (part === 'end') this.#tell('end')
       else this.text += Buffer.from(part).toString('latin1')
     }
@@ -85,10 +77,7 @@ describe('a connection', () => {
   it.each<readonly [what: string, link: LinkOptions]>([
     ['loses one in ten', { latencyMs: 5, loss: 0.1 }],
     ['loses in bursts', { latencyMs: 5, bursts: { begin: 0.05, end: 0.5, loss: 1 } }],
-    [
-      'duplicates, reorders and corrupts',
-      { latencyMs: [1, 20], duplication: 0.2, reordering: { chance: 0.2, byMs: 50 }, corruption: 0.1 },
-    ],
+    ['duplicates, reorders and corrupts', { latencyMs: [1, 20], duplication: 0.2, reordering: { chance: 0.2, byMs: 50 }, corruption: 0.1 }],
     ['is narrow', { latencyMs: 5, bytesPerSecond: 50_000, queueBytes: 10_000 }],
   ])('carries all, in its order and once, over a link that %s', (_, link) => {
     for (let seed = 1; seed <= 20; seed++) {
@@ -124,10 +113,7 @@ describe('a connection', () => {
     silent.world.runTo(200_000)
     expect(silent.client.told).toEqual(['ETIMEDOUT at 127000'])
 
-    const {
-      processes: [process, other],
-      world,
-    } = pair()
+    const { processes: [process, other], world } = pair()
     world.network.disconnect(process.machine)
     const events = { opened: () => {}, readable: () => {}, failed: () => {} }
     expect(() => process.tcp.connect(process, { host: other.machine.address, port: 80 }, events)).toThrow('ENETUNREACH')
@@ -186,11 +172,7 @@ describe('a retransmission', () => {
 describe('the end of a connection', () => {
   it('is not undone by late duplicates of its segments', () => {
     for (let seed = 1; seed <= 50; seed++) {
-      const { world, client, server } = pair(
-        { latencyMs: 1, duplication: 1, reordering: { chance: 0.4, byMs: 9_000 } },
-        80,
-        seed,
-      )
+      const { world, client, server } = pair({ latencyMs: 1, duplication: 1, reordering: { chance: 0.4, byMs: 9_000 } }, 80, seed)
       while (client.told.length === 0) world.runTo(world.scheduler.nowMs + 7)
       client.write('once')
       while (server.text === '') world.runTo(world.scheduler.nowMs + 7)

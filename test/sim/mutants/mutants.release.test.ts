@@ -23,16 +23,12 @@ async function caught({ faults }: Mutant): Promise<{ readonly seed: number; read
 describe('A protocol with one rule broken', () => {
   const checkers = new Set<string>()
 
-  it.each([...MUTANTS, ...OWN_MUTANTS].map((mutant) => [mutant.name, mutant] as const))(
-    'is caught: %s',
-    async (name, mutant) => {
-      const found = await withMutant(mutant, () => caught(mutant))
-      process.stdout.write(`${name}: caught with seed ${found?.seed ?? '?'} by ${found?.checker ?? 'nobody'}\n`)
-      expect(found).toBeDefined()
-      checkers.add(found?.checker ?? '')
-    },
-    600_000,
-  )
+  it.each([...MUTANTS, ...OWN_MUTANTS].map((mutant) => [mutant.name, mutant] as const))('is caught: %s', async (name, mutant) => {
+    const found = await withMutant(mutant, () => caught(mutant))
+    process.stdout.write(`${name}: caught with seed ${found?.seed ?? '?'} by ${found?.checker ?? 'nobody'}\n`)
+    expect(found).toBeDefined()
+    checkers.add(found?.checker ?? '')
+  }, 600_000)
 
   it('is caught by at least four different checkers, all in all', () => {
     expect(checkers.size).toBeGreaterThanOrEqual(4)

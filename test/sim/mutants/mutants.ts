@@ -30,11 +30,7 @@ export interface Mutant {
 }
 
 /** Keeps the types of `mutate` while mutants of different files stand in one list. */
-export function mutant<Module extends object>(
-  name: string,
-  file: string,
-  mutate: (original: Module) => Partial<Module>,
-): Mutant {
+export function mutant<Module extends object>(name: string, file: string, mutate: (original: Module) => Partial<Module>): Mutant {
   return { name, file, mutate: (original) => ({ ...(original as Module), ...mutate(original) }) }
 }
 
@@ -46,50 +42,37 @@ export const MUTANTS: readonly Mutant[] = [
     MemberRules: class extends MemberRules {
       override take(update: Update, now: Instant, passOn: boolean): Reception {
         const { claim } = update
-        const accused =
-          claim.name === this.self.name && claim.instance === this.self.instance && claim.state !== 'alive'
+        const accused = claim.name === this.self.name && claim.instance === this.self.instance && claim.state !== 'alive'
         return accused ? 'known' : super.take(update, now, passOn)
       }
     },
   })),
-  mutant<typeof Precedence>(
-    'a suspect beats a newer alive',
-    '../../../src/protocol/members/precedence.ts',
-    ({ compareClaims }) => ({
-      compareClaims(a, b) {
-        const sameLife = a.instance === b.instance
-        if (sameLife && a.state === 'suspect' && b.state === 'alive') return 1
-        if (sameLife && a.state === 'alive' && b.state === 'suspect') return -1
-        return compareClaims(a, b)
-      },
-    }),
-  ),
+  mutant<typeof Precedence>('a suspect beats a newer alive', '../../../src/protocol/members/precedence.ts', ({ compareClaims }) => ({
+    compareClaims(a, b) {
+      const sameLife = a.instance === b.instance
+      if (sameLife && a.state === 'suspect' && b.state === 'alive') return 1
+      if (sameLife && a.state === 'alive' && b.state === 'suspect') return -1
+      return compareClaims(a, b)
+    },
+  })),
   {
-    ...mutant<typeof Proof>(
-      'whoever is said to be there is a member at once',
-      '../../../src/protocol/detection/proof-of-life.ts',
-      ({ ProofOfLife }) => ({
-        ProofOfLife: class extends ProofOfLife {
-          override isWanted(): boolean {
-            return false
-          }
-        },
-      }),
-    ),
+    ...mutant<typeof Proof>('whoever is said to be there is a member at once', '../../../src/protocol/detection/proof-of-life.ts', ({ ProofOfLife }) => ({
+      ProofOfLife: class extends ProofOfLife {
+        override isWanted(): boolean {
+          return false
+        }
+      },
+    })),
     faults: ['stranger'],
   },
-  mutant<typeof Targets>(
-    'a probe order that skips a member',
-    '../../../src/protocol/detection/targets.ts',
-    ({ Rotation }) => ({
-      Rotation: class<Item extends Targets.Turn & { readonly name: string }> extends Rotation<Item> {
-        override next(): Item | undefined {
-          const item = super.next()
-          return item?.name.endsWith('1') === true && this.size > 1 ? super.next() : item
-        }
-      } as typeof Rotation,
-    }),
-  ),
+  mutant<typeof Targets>('a probe order that skips a member', '../../../src/protocol/detection/targets.ts', ({ Rotation }) => ({
+    Rotation: class<Item extends Targets.Turn & { readonly name: string }> extends Rotation<Item> {
+      override next(): Item | undefined {
+        const item = super.next()
+        return item?.name.endsWith('1') === true && this.size > 1 ? super.next() : item
+      }
+    } as typeof Rotation,
+  })),
   mutant<typeof Rules>('a claim of death that removes at once', RULES, ({ MemberRules }) => ({
     MemberRules: class extends MemberRules {
       constructor(parts: Rules.MemberRulesParts, self: Claim, now: Instant) {
@@ -106,18 +89,14 @@ export const MUTANTS: readonly Mutant[] = [
       }
     },
   })),
-  mutant<typeof Detection>(
-    'a heal that never tries the gone',
-    '../../../src/protocol/detection/detector.ts',
-    ({ Detector }) => ({
-      Detector: class extends Detector {
-        constructor(...[parts, timing, now]: ConstructorParameters<typeof Detector>) {
-          const { settings } = parts
-          super({ ...parts, settings: { ...settings, rules: { ...settings.rules, asksTheGone: false } } }, timing, now)
-        }
-      },
-    }),
-  ),
+  mutant<typeof Detection>('a heal that never tries the gone', '../../../src/protocol/detection/detector.ts', ({ Detector }) => ({
+    Detector: class extends Detector {
+      constructor(...[parts, timing, now]: ConstructorParameters<typeof Detector>) {
+        const { settings } = parts
+        super({ ...parts, settings: { ...settings, rules: { ...settings.rules, asksTheGone: false } } }, timing, now)
+      }
+    },
+  })),
   mutant<typeof Table>('a digest over suspicions', '../../../src/protocol/members/table.ts', ({ MemberTable }) => ({
     MemberTable: class extends MemberTable {
       override digest(now: Instant): Digest {
@@ -127,43 +106,25 @@ export const MUTANTS: readonly Mutant[] = [
       }
     },
   })),
-  mutant<typeof Broadcasting>(
-    'nobody is told what it has missed of what was said to all',
-    '../../../src/layers/broadcast/broadcasts.ts',
-    ({ Broadcasts }) => ({
-      Broadcasts: class extends Broadcasts {
-        override compared(): void {}
-      },
-    }),
-  ),
-  mutant<typeof Speaking>(
-    'what was said to all is told whenever it comes',
-    '../../../src/layers/broadcast/speakers.ts',
-    ({ Speakers }) => ({
-      Speakers: class extends Speakers {
-        override speaks(...given: Parameters<Speaking.Speakers['speaks']>): ReturnType<Speaking.Speakers['speaks']> {
-          const speaker = super.speaks(...given)
-          return {
-            ...speaker,
-            heard: Object.assign(Object.create(speaker.heard) as typeof speaker.heard, {
-              has: () => false,
-              add: () => true,
-            }),
-          }
-        }
-      },
-    }),
-  ),
-  mutant<typeof Precedence>(
-    'a namesake that outbids',
-    '../../../src/protocol/members/precedence.ts',
-    ({ namesakeRule }) => ({
-      namesakeRule(self, claim) {
-        const rule = namesakeRule(self, claim)
-        return rule === 'ask' ? 'raise' : rule
-      },
-    }),
-  ),
+  mutant<typeof Broadcasting>('nobody is told what it has missed of what was said to all', '../../../src/layers/broadcast/broadcasts.ts', ({ Broadcasts }) => ({
+    Broadcasts: class extends Broadcasts {
+      override compared(): void {}
+    },
+  })),
+  mutant<typeof Speaking>('what was said to all is told whenever it comes', '../../../src/layers/broadcast/speakers.ts', ({ Speakers }) => ({
+    Speakers: class extends Speakers {
+      override speaks(...given: Parameters<Speaking.Speakers['speaks']>): ReturnType<Speaking.Speakers['speaks']> {
+        const speaker = super.speaks(...given)
+        return { ...speaker, heard: Object.assign(Object.create(speaker.heard) as typeof speaker.heard, { has: () => false, add: () => true }) }
+      }
+    },
+  })),
+  mutant<typeof Precedence>('a namesake that outbids', '../../../src/protocol/members/precedence.ts', ({ namesakeRule }) => ({
+    namesakeRule(self, claim) {
+      const rule = namesakeRule(self, claim)
+      return rule === 'ask' ? 'raise' : rule
+    },
+  })),
 ]
 
 /** Beside those that every library of the field has had: mistakes in rules that are this one's own. */
@@ -178,61 +139,44 @@ export const OWN_MUTANTS: readonly Mutant[] = [
     Gossip: class extends Gossip {
       constructor(...[parts, now]: ConstructorParameters<typeof Gossip>) {
         const { settings } = parts
-        super(
-          {
-            ...parts,
-            settings: {
-              ...settings,
-              gossipPerSecond: 100 * settings.gossipPerSecond,
-              gossipBurst: 100 * settings.gossipBurst,
-            },
-          },
-          now,
-        )
+        super({ ...parts, settings: { ...settings, gossipPerSecond: 100 * settings.gossipPerSecond, gossipBurst: 100 * settings.gossipBurst } }, now)
       }
     },
   })),
-  mutant<typeof Rules>(
-    'who has come back from gone is removed again at its eighth answer',
-    RULES,
-    ({ MemberRules }) => ({
-      MemberRules: class extends MemberRules {
-        readonly #members: Rules.MemberRulesParts['members']
-        /** Key: the name of one who has come back; how often it has answered since. */
-        readonly #answers = new Map<string, number>()
+  mutant<typeof Rules>('who has come back from gone is removed again at its eighth answer', RULES, ({ MemberRules }) => ({
+    MemberRules: class extends MemberRules {
+      readonly #members: Rules.MemberRulesParts['members']
+      /** Key: the name of one who has come back; how often it has answered since. */
+      readonly #answers = new Map<string, number>()
 
-        constructor(parts: Rules.MemberRulesParts, self: Claim, now: Instant) {
-          super(parts, self, now)
-          this.#members = parts.members
-        }
+      constructor(parts: Rules.MemberRulesParts, self: Claim, now: Instant) {
+        super(parts, self, now)
+        this.#members = parts.members
+      }
 
-        override take(update: Update, now: Instant, passOn: boolean): Reception {
-          const { name } = update.claim
-          const wasGone = this.#members.get(name)?.verdict === 'gone'
-          const reception = super.take(update, now, passOn)
-          if (wasGone && this.#members.get(name)?.verdict !== 'gone') this.#answers.set(name, 0)
-          return reception
-        }
+      override take(update: Update, now: Instant, passOn: boolean): Reception {
+        const { name } = update.claim
+        const wasGone = this.#members.get(name)?.verdict === 'gone'
+        const reception = super.take(update, now, passOn)
+        if (wasGone && this.#members.get(name)?.verdict !== 'gone') this.#answers.set(name, 0)
+        return reception
+      }
 
-        override answered(entry: Table.Entry, now: Instant): void {
-          const answers = (this.#answers.get(entry.name) ?? -Infinity) + 1
-          this.#answers.set(entry.name, answers)
-          if (answers <= 8) super.answered(entry, now)
-        }
+      override answered(entry: Table.Entry, now: Instant): void {
+        const answers = (this.#answers.get(entry.name) ?? -Infinity) + 1
+        this.#answers.set(entry.name, answers)
+        if (answers <= 8) super.answered(entry, now)
+      }
 
-        override judgeSuspects(due: Instant, now: Instant): ReturnType<Rules.MemberRules['judgeSuspects']> {
-          for (const { name, verdict } of this.#members.peers) {
-            if (this.#answers.get(name) !== 8 || verdict !== 'alive') continue
-            this.suspectAllBut(
-              new Set(this.#members.peers.map((other) => other.name).filter((other) => other !== name)),
-              now,
-            )
-          }
-          return super.judgeSuspects(due, now)
+      override judgeSuspects(due: Instant, now: Instant): ReturnType<Rules.MemberRules['judgeSuspects']> {
+        for (const { name, verdict } of this.#members.peers) {
+          if (this.#answers.get(name) !== 8 || verdict !== 'alive') continue
+          this.suspectAllBut(new Set(this.#members.peers.map((other) => other.name).filter((other) => other !== name)), now)
         }
-      },
-    }),
-  ),
+        return super.judgeSuspects(due, now)
+      }
+    },
+  })),
   mutant<typeof Formulas>('a suspicion that lasts a twentieth', FORMULAS, ({ suspicionSpan }) => ({
     suspicionSpan(settings, members) {
       const { leastMs, mostMs, confirmations } = suspicionSpan(settings, members)
@@ -240,14 +184,9 @@ export const OWN_MUTANTS: readonly Mutant[] = [
     },
   })),
   mutant<typeof Formulas>('a suspicion that refusals end at once', FORMULAS, () => ({ refusedMs: () => 0 })),
-  mutant<Readonly<Record<'DATAGRAM_LIMIT' | 'PLAIN_LIMIT', number>>>(
-    'datagrams that fill all of Ethernet',
-    '../../../src/wire/limits.ts',
-    () => ({
-      DATAGRAM_LIMIT: 1472,
-      PLAIN_LIMIT: 1448,
-    }),
-  ),
+  mutant<Readonly<Record<'DATAGRAM_LIMIT' | 'PLAIN_LIMIT', number>>>('datagrams that fill all of Ethernet', '../../../src/wire/limits.ts', () => ({
+    DATAGRAM_LIMIT: 1472, PLAIN_LIMIT: 1448,
+  })),
 ]
 
 /** Runs with a mutant in place of the protocol; `run` must import what it plays itself, anew. */

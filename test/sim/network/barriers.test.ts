@@ -21,15 +21,13 @@ const HOSTS = 7
 
 describe('barriers', () => {
   it('separate the groups of a partition from one another and from the rest', () => {
-    fc.assert(
-      fc.property(fc.array(fc.nat(3), { minLength: HOSTS, maxLength: HOSTS }), (side) => {
-        const made = barriers(HOSTS)
-        made.partition([1, 2, 3].map((group) => side.flatMap((of, host) => (of === group ? [host] : []))))
-        for (let from = 0; from < HOSTS; from++) {
-          for (let to = 0; to < HOSTS; to++) expect(made.blocked(from, to)).toBe(side[from] !== side[to])
-        }
-      }),
-    )
+    fc.assert(fc.property(fc.array(fc.nat(3), { minLength: HOSTS, maxLength: HOSTS }), (side) => {
+      const made = barriers(HOSTS)
+      made.partition([1, 2, 3].map((group) => side.flatMap((of, host) => (of === group ? [host] : []))))
+      for (let from = 0; from < HOSTS; from++) {
+        for (let to = 0; to < HOSTS; to++) expect(made.blocked(from, to)).toBe(side[from] !== side[to])
+      }
+    }))
   })
 
   it('forget the earlier partition when there is another, but not the cuts', () => {

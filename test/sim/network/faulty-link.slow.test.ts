@@ -22,13 +22,7 @@ function links(seed: number, options: LinkOptions): Links {
 
 function take(made: Links, from: number, to: number, length = 100, nowMs = 0): Taken {
   const { lost, latencyMs, more } = made.draw(from, to, length, nowMs)
-  return {
-    lost,
-    latencyMs: lost ? 0 : latencyMs,
-    copyMs: more?.copyMs,
-    changes: more?.changes ?? false,
-    faults: [...(more?.faults ?? [])],
-  }
+  return { lost, latencyMs: lost ? 0 : latencyMs, copyMs: more?.copyMs, changes: more?.changes ?? false, faults: [...(more?.faults ?? [])] }
 }
 
 /** The next datagrams from the first host to the second. */
@@ -50,15 +44,8 @@ const MANY = 20_000
 
 /** One of each, all at once. */
 const ALL = {
-  latencyMs: [1, 2],
-  loss: 0.1,
-  bursts: { begin: 0.02, end: 0.2, loss: 0.8 },
-  duplication: 0.1,
-  reordering: { chance: 0.1, byMs: 50 },
-  corruption: 0.1,
-  spikes: { chance: 0.02, ms: 1_000 },
-  slowPairs: { share: 0.5, addMs: 7 },
-  mtu: 1_500,
+  latencyMs: [1, 2], loss: 0.1, bursts: { begin: 0.02, end: 0.2, loss: 0.8 }, duplication: 0.1, reordering: { chance: 0.1, byMs: 50 },
+  corruption: 0.1, spikes: { chance: 0.02, ms: 1_000 }, slowPairs: { share: 0.5, addMs: 7 }, mtu: 1_500,
 } as const satisfies LinkOptions
 
 describe('A link', () => {
@@ -68,9 +55,7 @@ describe('A link', () => {
     expect(Math.abs(copies.length / MANY - 0.2)).toBeLessThan(tolerance(0.2, MANY))
     expect(copies.every(({ copyMs = 0, latencyMs }) => copyMs >= 1 && copyMs < 2 && copyMs !== latencyMs)).toBe(true)
     // Neither is the slower one by rule: half of the copies overtake.
-    expect(Math.abs(share(copies, ({ copyMs = 0, latencyMs }) => copyMs < latencyMs) - 0.5)).toBeLessThan(
-      tolerance(0.5, copies.length),
-    )
+    expect(Math.abs(share(copies, ({ copyMs = 0, latencyMs }) => copyMs < latencyMs) - 0.5)).toBeLessThan(tolerance(0.5, copies.length))
   })
 
   it.each([
@@ -80,9 +65,7 @@ describe('A link', () => {
     const [plain, faulty] = [taken(2, { latencyMs: [1, 2] }, MANY), taken(2, { latencyMs: [1, 2], ...fault }, MANY)]
     const late = faulty.filter(({ faults }) => faults.includes(kind))
     expect(Math.abs(late.length / MANY - 0.1)).toBeLessThan(tolerance(0.1, MANY))
-    const expected = plain.map(({ latencyMs }, index) =>
-      late.includes(faulty[index] as Taken) ? latencyMs + byMs : latencyMs,
-    )
+    const expected = plain.map(({ latencyMs }, index) => (late.includes(faulty[index] as Taken) ? latencyMs + byMs : latencyMs))
     expect(faulty.map(({ latencyMs }) => latencyMs)).toEqual(expected)
   })
 
@@ -131,8 +114,7 @@ describe('A link', () => {
 
   it('remembers a burst for each direction and each pair on its own', () => {
     const made = links(4, { bursts: { begin: 0.5, end: 0.001, loss: 1 } })
-    const burst = (from: number, to: number): boolean =>
-      Array.from({ length: 50 }, () => take(made, from, to).lost).at(-1) === true
+    const burst = (from: number, to: number): boolean => Array.from({ length: 50 }, () => take(made, from, to).lost).at(-1) === true
     expect([burst(0, 1), burst(1, 0), burst(0, 2)]).toEqual([true, true, true])
     made.set(0, 1, { bursts: { begin: 0, end: 1, loss: 1 } })
     expect([burst(0, 1), burst(1, 0)]).toEqual([false, true])
@@ -141,13 +123,11 @@ describe('A link', () => {
   it('is slow or not for a pair, for ever, in about the share of pairs that it was told', () => {
     const slowOf = (seed: number): readonly string[] => {
       const made = links(seed, { latencyMs: 2, slowPairs: { share: 0.3, factor: 10, addMs: 5 } })
-      return NAMES.flatMap((_, from) =>
-        NAMES.flatMap((__, to) => {
-          const times = new Set(Array.from({ length: 5 }, () => (from === to ? 2 : take(made, from, to).latencyMs)))
-          expect([[2], [25]]).toContainEqual([...times])
-          return times.has(25) ? [`${from}-${to}`] : []
-        }),
-      )
+      return NAMES.flatMap((_, from) => NAMES.flatMap((__, to) => {
+        const times = new Set(Array.from({ length: 5 }, () => (from === to ? 2 : take(made, from, to).latencyMs)))
+        expect([[2], [25]]).toContainEqual([...times])
+        return times.has(25) ? [`${from}-${to}`] : []
+      }))
     }
     const seeds = Array.from({ length: 20 }, (_, seed) => slowOf(seed))
     expect(slowOf(3)).toEqual(seeds[3])
@@ -166,13 +146,7 @@ describe('A link', () => {
     const made = links(1, { latencyMs: 1, bytesPerSecond: 128_000, queueBytes: 300 })
     const times = Array.from({ length: 5 }, () => take(made, 0, 1, 100))
     // 128 bytes take a millisecond; the third finds 256 bytes in front of it, and only 300 may wait.
-    expect(times.map(({ latencyMs, lost }) => (lost ? 'dropped' : latencyMs))).toEqual([
-      2,
-      3,
-      'dropped',
-      'dropped',
-      'dropped',
-    ])
+    expect(times.map(({ latencyMs, lost }) => (lost ? 'dropped' : latencyMs))).toEqual([2, 3, 'dropped', 'dropped', 'dropped'])
     expect(times.map(({ faults }) => faults)).toEqual([[], ['bandwidth'], ['bandwidth'], ['bandwidth'], ['bandwidth']])
     expect(take(made, 0, 1, 100, 1).latencyMs).toBe(3)
     expect([take(made, 1, 0, 100, 1).latencyMs, take(made, 0, 1, 100, 50).latencyMs]).toEqual([2, 2])
@@ -183,34 +157,24 @@ describe('A link', () => {
 
 describe('A fault of a link that is taken away', () => {
   it.each(Object.keys(ALL) as (keyof typeof ALL)[])('leaves all others where they were: %s', (fault) => {
-    fc.assert(
-      fc.property(fc.integer(), (seed) => {
-        const { [fault]: _, ...rest } = ALL
-        const [all, fewer] = [taken(seed, ALL, 200), taken(seed, rest, 200)]
-        const kinds: Partial<Record<typeof fault, FaultKind>> = {
-          loss: 'loss',
-          bursts: 'burst',
-          duplication: 'duplication',
-          reordering: 'reordering',
-          corruption: 'corruption',
-          spikes: 'spike',
-          slowPairs: 'slow-pair',
-        }
-        const kind = kinds[fault]
-        all.forEach((each, index) => {
-          const now = fewer[index] as Taken
-          if (each.lost && kind !== undefined && each.faults.includes(kind)) return
-          expect(now.lost).toBe(each.lost)
-          // What a burst took might have been lost all the same, and then that is what is noted.
-          expect(now.faults).toEqual(each.faults.filter((befell) => befell !== kind))
-          expect([now.changes, now.copyMs === undefined]).toEqual([
-            fault === 'corruption' ? false : each.changes,
-            fault === 'duplication' ? true : each.copyMs === undefined,
-          ])
-        })
-      }),
-      { numRuns: 20 },
-    )
+    fc.assert(fc.property(fc.integer(), (seed) => {
+      const { [fault]: _, ...rest } = ALL
+      const [all, fewer] = [taken(seed, ALL, 200), taken(seed, rest, 200)]
+      const kinds: Partial<Record<typeof fault, FaultKind>> = {
+        loss: 'loss', bursts: 'burst', duplication: 'duplication', reordering: 'reordering', corruption: 'corruption', spikes: 'spike', slowPairs: 'slow-pair',
+      }
+      const kind = kinds[fault]
+      all.forEach((each, index) => {
+        const now = fewer[index] as Taken
+        if (each.lost && kind !== undefined && each.faults.includes(kind)) return
+        expect(now.lost).toBe(each.lost)
+        // What a burst took might have been lost all the same, and then that is what is noted.
+        expect(now.faults).toEqual(each.faults.filter((befell) => befell !== kind))
+        expect([now.changes, now.copyMs === undefined]).toEqual([
+          fault === 'corruption' ? false : each.changes, fault === 'duplication' ? true : each.copyMs === undefined,
+        ])
+      })
+    }), { numRuns: 20 })
   })
 
   it('was noted under a known kind', () => {
@@ -225,10 +189,7 @@ describe('The whole network', () => {
     const made = links(1, { latencyMs: 5, loss: 1 })
     made.set(0, 1, { latencyMs: 7 })
     made.setDefault({ latencyMs: 3 })
-    expect([take(made, 0, 1), take(made, 1, 0)]).toMatchObject([
-      { lost: false, latencyMs: 7 },
-      { lost: false, latencyMs: 3 },
-    ])
+    expect([take(made, 0, 1), take(made, 1, 0)]).toMatchObject([{ lost: false, latencyMs: 7 }, { lost: false, latencyMs: 3 }])
     made.setDefault({})
     made.set(0, 1, {})
     expect([take(made, 0, 1).latencyMs, take(made, 1, 0).latencyMs].every((ms) => ms >= 0.2 && ms < 1)).toBe(true)

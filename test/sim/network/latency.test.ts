@@ -1,14 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fork, WORD_RANGE } from '../../../sim/kernel/random.ts'
-import {
-  cosineOfTurn,
-  happens,
-  latencyOf,
-  type LatencyOptions,
-  normal,
-  uniformMs,
-} from '../../../sim/kernel/latency.ts'
+import { cosineOfTurn, happens, latencyOf, type LatencyOptions, normal, uniformMs } from '../../../sim/kernel/latency.ts'
 
 const MANY = 40_000
 const MOST = WORD_RANGE - 1
@@ -37,9 +30,7 @@ describe('A latency', () => {
   it('given as two numbers is uniform between them', () => {
     const times = drawn([2, 10])
     expect([times[0], times.at(-1)]).toEqual([expect.closeTo(2, 2), expect.closeTo(10, 2)])
-    expect([quantile(times, 0.25), quantile(times, 0.5), quantile(times, 0.75)]).toEqual(
-      [4, 6, 8].map((ms) => expect.closeTo(ms, 0)),
-    )
+    expect([quantile(times, 0.25), quantile(times, 0.5), quantile(times, 0.75)]).toEqual([4, 6, 8].map((ms) => expect.closeTo(ms, 0)))
   })
 
   it('that is exponential has the mean it was given, never less than the least, and the tail that belongs to it', () => {
@@ -62,16 +53,12 @@ describe('A latency', () => {
   })
 
   it('is finite for each word', () => {
-    for (const options of [
-      { distribution: 'exponential', leastMs: 0, meanMs: 1 },
-      { distribution: 'log-normal', medianMs: 1, sigma: 5 },
-    ] as const) {
-      for (const first of [0, MOST])
-        for (const second of [0, MOST]) {
-          const ms = latencyOf(options).drawn?.(first, second)
-          expect(ms).toBeGreaterThanOrEqual(0)
-          expect(ms).toBeLessThan(1e15)
-        }
+    for (const options of [{ distribution: 'exponential', leastMs: 0, meanMs: 1 }, { distribution: 'log-normal', medianMs: 1, sigma: 5 }] as const) {
+      for (const first of [0, MOST]) for (const second of [0, MOST]) {
+        const ms = latencyOf(options).drawn?.(first, second)
+        expect(ms).toBeGreaterThanOrEqual(0)
+        expect(ms).toBeLessThan(1e15)
+      }
     }
   })
 })
@@ -87,33 +74,26 @@ const word = fc.integer({ min: 0, max: WORD_RANGE - 1 })
 
 describe('The cosine of a part of a turn', () => {
   it('is that of Math, all around', () => {
-    fc.assert(
-      fc.property(word, (turned) => {
-        expect(cosineOfTurn(turned)).toBeCloseTo(Math.cos((2 * Math.PI * turned) / WORD_RANGE), 14)
-      }),
-      { numRuns: 2000 },
-    )
+    fc.assert(fc.property(word, (turned) => {
+      expect(cosineOfTurn(turned)).toBeCloseTo(Math.cos((2 * Math.PI * turned) / WORD_RANGE), 14)
+    }), { numRuns: 2000 })
     const eighths = Array.from({ length: 8 }, (_, eighth) => cosineOfTurn(eighth * (WORD_RANGE / 8)))
     const root = Math.sqrt(0.5)
     expect(eighths).toEqual([1, root, 0, -root, -1, -root, 0, root].map((cosine) => expect.closeTo(cosine, 15)))
   })
 
   it('takes a word with and without a sign', () => {
-    fc.assert(
-      fc.property(word, (turned) => {
-        expect(cosineOfTurn(turned | 0)).toBe(cosineOfTurn(turned))
-      }),
-    )
+    fc.assert(fc.property(word, (turned) => {
+      expect(cosineOfTurn(turned | 0)).toBe(cosineOfTurn(turned))
+    }))
   })
 })
 
 describe('A normal number', () => {
   it('lies within 6.7, whatever the words', () => {
-    fc.assert(
-      fc.property(word, word, (first, second) => {
-        expect(Math.abs(normal(first, second))).toBeLessThan(6.7)
-      }),
-    )
+    fc.assert(fc.property(word, word, (first, second) => {
+      expect(Math.abs(normal(first, second))).toBeLessThan(6.7)
+    }))
     expect(normal(0, 0)).toBeGreaterThan(6.6)
     expect(normal(WORD_RANGE - 1, 0)).toBeCloseTo(0, 15)
   })

@@ -15,9 +15,7 @@ function passages(made: Links, from: number, to: number, count: number): { lost:
 
 describe('a link', () => {
   it('takes the time it was given, always the same or between two bounds', () => {
-    expect(passages(links(1, { latencyMs: 3 }), 0, 1, 20).map(({ latencyMs }) => latencyMs)).toEqual(
-      new Array(20).fill(3),
-    )
+    expect(passages(links(1, { latencyMs: 3 }), 0, 1, 20).map(({ latencyMs }) => latencyMs)).toEqual(new Array(20).fill(3))
     const drawn = passages(links(1, { latencyMs: [2, 10] }), 0, 1, 2_000).map(({ latencyMs }) => latencyMs)
     expect(Math.min(...drawn)).toBeGreaterThanOrEqual(2)
     expect(Math.max(...drawn)).toBeLessThan(10)
@@ -26,8 +24,7 @@ describe('a link', () => {
   })
 
   it('loses the fraction it was told to, all of it and none of it too', () => {
-    const lost = (loss: number): number =>
-      passages(links(9, { loss }), 0, 1, 4_000).filter((passage) => passage.lost).length
+    const lost = (loss: number): number => passages(links(9, { loss }), 0, 1, 4_000).filter((passage) => passage.lost).length
     expect(lost(0)).toBe(0)
     expect(lost(1)).toBe(4_000)
     // Five standard deviations of 4,000 draws with one in five.
@@ -36,25 +33,18 @@ describe('a link', () => {
 
   it('draws each direction and each pair of hosts on its own', () => {
     const made = links(1, {})
-    const first = [
-      [0, 1],
-      [1, 0],
-      [0, 2],
-      [2, 1],
-    ].map(([from, to]) => made.draw(from as number, to as number, 100, 0).latencyMs)
+    const first = [[0, 1], [1, 0], [0, 2], [2, 1]].map(([from, to]) => made.draw(from as number, to as number, 100, 0).latencyMs)
     expect(new Set(first).size).toBe(4)
   })
 
   it('draws by the names of its hosts: who else is there and what goes over other links changes nothing', () => {
-    fc.assert(
-      fc.property(fc.integer(), fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 30 }), (seed, others) => {
-        const alone = passages(links(seed, { loss: 0.5 }, ['a', 'b']), 0, 1, 10)
-        const busy = links(seed, { loss: 0.5 }, ['x', 'a', 'y', 'b'])
-        const between = passages(busy, 1, 3, 5)
-        for (const [from, to] of others) if (from !== 1 || to !== 3) busy.draw(from, to, 100, 0)
-        expect([...between, ...passages(busy, 1, 3, 5)]).toEqual(alone)
-      }),
-    )
+    fc.assert(fc.property(fc.integer(), fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 30 }), (seed, others) => {
+      const alone = passages(links(seed, { loss: 0.5 }, ['a', 'b']), 0, 1, 10)
+      const busy = links(seed, { loss: 0.5 }, ['x', 'a', 'y', 'b'])
+      const between = passages(busy, 1, 3, 5)
+      for (const [from, to] of others) if (from !== 1 || to !== 3) busy.draw(from, to, 100, 0)
+      expect([...between, ...passages(busy, 1, 3, 5)]).toEqual(alone)
+    }))
   })
 
   it('keeps its draws when a fault on it is taken away: the same datagrams would be lost, the same would be slow', () => {
@@ -88,13 +78,8 @@ describe('a link', () => {
 
   it('refuses settings that are not valid', () => {
     const wrong: LinkOptions[] = [
-      { loss: -0.1 },
-      { loss: 1.1 },
-      { loss: NaN },
-      { latencyMs: -1 },
-      { latencyMs: Infinity },
-      { latencyMs: [2, 1] },
-      { latencyMs: [0, NaN] },
+      { loss: -0.1 }, { loss: 1.1 }, { loss: NaN },
+      { latencyMs: -1 }, { latencyMs: Infinity }, { latencyMs: [2, 1] }, { latencyMs: [0, NaN] },
     ]
     for (const options of wrong) {
       expect(() => links(1, options)).toThrow(expect.objectContaining({ code: 'SIMULATION_OPTIONS' }))

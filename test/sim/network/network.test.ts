@@ -10,17 +10,7 @@ describe('the network', () => {
     world.runTo(10)
     expect(b.inbox).toEqual([{ atMs: 2.5, from: addressOf(a), text: 'hello' }])
     expect(world.network.counters).toEqual({
-      sent: 1,
-      sentBytes: 5,
-      duplicated: 0,
-      delivered: 1,
-      lost: 0,
-      cut: 0,
-      refused: 0,
-      unanswered: 0,
-      overflowed: 0,
-      oversized: 0,
-      dropped: 0,
+      sent: 1, sentBytes: 5, duplicated: 0, delivered: 1, lost: 0, cut: 0, refused: 0, unanswered: 0, overflowed: 0, oversized: 0, dropped: 0,
     })
   })
 
@@ -28,13 +18,10 @@ describe('the network', () => {
     const world = new VirtualWorld()
     const [a, b] = [await world.peer('a'), await world.peer('b')]
     const arrived: Uint8Array[] = []
-    const transport = await b.process.bind(
-      { host: '0.0.0.0', port: 8000, unref: false },
-      {
-        datagram: (_, bytes) => arrived.push(bytes),
-        trouble: () => {},
-      },
-    )
+    const transport = await b.process.bind({ host: '0.0.0.0', port: 8000, unref: false }, {
+      datagram: (_, bytes) => arrived.push(bytes),
+      trouble: () => {},
+    })
     const bytes = Uint8Array.of(1, 2, 3)
     const to = { ...addressOf(b), port: transport.bound.port }
     a.transport.send(to, bytes)
@@ -42,10 +29,7 @@ describe('the network', () => {
     a.transport.send(to, bytes)
     world.runTo(10)
     arrived[0]?.fill(7)
-    expect(arrived.map((each) => [...each])).toEqual([
-      [7, 7, 7],
-      [9, 9, 9],
-    ])
+    expect(arrived.map((each) => [...each])).toEqual([[7, 7, 7], [9, 9, 9]])
     expect([...bytes]).toEqual([9, 9, 9])
   })
 
@@ -150,29 +134,26 @@ describe('the network', () => {
       other: fc.nat(3),
       waitMs: fc.double({ min: 0, max: 2, noNaN: true }),
     })
-    await fc.assert(
-      fc.asyncProperty(fc.integer(), fc.array(action, { maxLength: 60 }), async (seed, actions) => {
-        const world = new VirtualWorld(seed, { latencyMs: [0, 3], loss: 0.2 })
-        const peers = [await world.peer('a'), await world.peer('b'), await world.peer('c'), await world.peer('d')]
-        for (const { do: what, one, other, waitMs } of actions) {
-          const [from, to] = [peers[one] as Peer, peers[other] as Peer]
-          const [host, otherHost] = [from.process.machine, to.process.machine]
-          if (what === 'send') from.send(to, 'x')
-          else if (what === 'partition') world.network.partition([[host]])
-          else if (what === 'cut') world.network.cut([host], [otherHost])
-          else if (what === 'heal') world.network.healBetween([[host], [otherHost]])
-          else if (what === 'end') from.process.end()
-          else if (what === 'vanish') host.present = false
-          else world.network.move(host)
-          world.runTo(world.scheduler.nowMs + waitMs)
-        }
-        world.runTo(1_000)
-        const { sent, delivered, lost, cut, refused, unanswered } = world.network.counters
-        expect(delivered + lost + cut + refused + unanswered).toBe(sent)
-        expect(peers.reduce((sum, peer) => sum + peer.inbox.length, 0)).toBe(delivered)
-      }),
-      { numRuns: 60 },
-    )
+    await fc.assert(fc.asyncProperty(fc.integer(), fc.array(action, { maxLength: 60 }), async (seed, actions) => {
+      const world = new VirtualWorld(seed, { latencyMs: [0, 3], loss: 0.2 })
+      const peers = [await world.peer('a'), await world.peer('b'), await world.peer('c'), await world.peer('d')]
+      for (const { do: what, one, other, waitMs } of actions) {
+        const [from, to] = [peers[one] as Peer, peers[other] as Peer]
+        const [host, otherHost] = [from.process.machine, to.process.machine]
+        if (what === 'send') from.send(to, 'x')
+        else if (what === 'partition') world.network.partition([[host]])
+        else if (what === 'cut') world.network.cut([host], [otherHost])
+        else if (what === 'heal') world.network.healBetween([[host], [otherHost]])
+        else if (what === 'end') from.process.end()
+        else if (what === 'vanish') host.present = false
+        else world.network.move(host)
+        world.runTo(world.scheduler.nowMs + waitMs)
+      }
+      world.runTo(1_000)
+      const { sent, delivered, lost, cut, refused, unanswered } = world.network.counters
+      expect(delivered + lost + cut + refused + unanswered).toBe(sent)
+      expect(peers.reduce((sum, peer) => sum + peer.inbox.length, 0)).toBe(delivered)
+    }), { numRuns: 60 })
   })
 
   it('writes the same trace for the same seed and another for another', async () => {
@@ -203,20 +184,14 @@ describe('the network', () => {
     const world = new VirtualWorld(1, { latencyMs: 1, duplication: 1 })
     const [a, b] = [await world.peer('a'), await world.peer('b')]
     const arrived: Uint8Array[] = []
-    const transport = await b.process.bind(
-      { host: '0.0.0.0', port: 8000, unref: false },
-      {
-        datagram: (_, bytes) => void arrived.push(bytes),
-        trouble: () => {},
-      },
-    )
+    const transport = await b.process.bind({ host: '0.0.0.0', port: 8000, unref: false }, {
+      datagram: (_, bytes) => void arrived.push(bytes),
+      trouble: () => {},
+    })
     a.transport.send({ ...addressOf(b), port: transport.bound.port }, Uint8Array.of(1, 2, 3))
     world.runTo(10)
     arrived[0]?.fill(7)
-    expect(arrived.map((each) => [...each])).toEqual([
-      [7, 7, 7],
-      [1, 2, 3],
-    ])
+    expect(arrived.map((each) => [...each])).toEqual([[7, 7, 7], [1, 2, 3]])
     expect(world.network.counters).toMatchObject({ sent: 1, duplicated: 1, delivered: 2 })
   })
 
@@ -235,11 +210,7 @@ describe('the network', () => {
     world.runTo(200)
     const noted = Object.entries(world.faults.counts).filter(([, count]) => count > 0)
     expect(Object.fromEntries(noted)).toEqual({ loss: 1, reordering: 2, spike: 2, cut: 1, refused: 1 })
-    expect([world.faults.lastMs('loss'), world.faults.lastMs('cut'), world.faults.lastMs('burst')]).toEqual([
-      0,
-      5,
-      -Infinity,
-    ])
+    expect([world.faults.lastMs('loss'), world.faults.lastMs('cut'), world.faults.lastMs('burst')]).toEqual([0, 5, -Infinity])
   })
 
   it('does not take the same name twice', () => {

@@ -5,9 +5,7 @@ import { MOST_HELD, packetKind } from '../../../sim/network/packets.ts'
 import { type Peer, texts, VirtualWorld } from '../virtual-world.ts'
 
 /** Two processes 1 ms apart, and what happens to packets between them by their text. */
-async function pair(
-  verdictOf: (text: string, packet: SimulatedPacket) => PacketVerdict,
-): Promise<{ world: VirtualWorld; a: Peer; b: Peer }> {
+async function pair(verdictOf: (text: string, packet: SimulatedPacket) => PacketVerdict): Promise<{ world: VirtualWorld; a: Peer; b: Peer }> {
   const world = new VirtualWorld()
   const [a, b] = [await world.peer('a'), await world.peer('b')]
   world.network.inspect((packet) => verdictOf(new TextDecoder().decode(packet.bytes), packet))
@@ -16,16 +14,10 @@ async function pair(
 
 describe('A handler of packets', () => {
   it('lets pass, drops and delays them, each on its own', async () => {
-    const { world, a, b } = await pair((text) =>
-      text === 'drop' ? 'drop' : text === 'later' ? { delayMs: 5 } : text === 'pass' ? 'pass' : undefined,
-    )
+    const { world, a, b } = await pair((text) => (text === 'drop' ? 'drop' : text === 'later' ? { delayMs: 5 } : text === 'pass' ? 'pass' : undefined))
     for (const text of ['later', 'drop', 'pass', 'else']) a.send(b, text)
     world.runTo(10)
-    expect(b.inbox.map(({ text, atMs }) => [text, atMs])).toEqual([
-      ['pass', 1],
-      ['else', 1],
-      ['later', 6],
-    ])
+    expect(b.inbox.map(({ text, atMs }) => [text, atMs])).toEqual([['pass', 1], ['else', 1], ['later', 6]])
     expect(world.network.counters).toMatchObject({ sent: 4, delivered: 3, dropped: 1 })
     expect(world.faults.count('held')).toBe(2)
   })
@@ -40,11 +32,7 @@ describe('A handler of packets', () => {
     expect(world.network.release(() => true)).toBe(2)
     expect(world.network.release(() => true)).toBe(0)
     world.runTo(30)
-    expect(b.inbox.map(({ text, atMs }) => [text, atMs])).toEqual([
-      ['two', 11],
-      ['one', 21],
-      ['three', 21],
-    ])
+    expect(b.inbox.map(({ text, atMs }) => [text, atMs])).toEqual([['two', 11], ['one', 21], ['three', 21]])
   })
 
   it('cannot hold a datagram that a cut or a loss stops, and is not asked where nobody has the address', async () => {
@@ -74,8 +62,7 @@ describe('A handler of packets', () => {
 
   it('holds a limited number and drops any further ones', async () => {
     const { world, a, b } = await pair(() => 'hold')
-    for (let number = 0; number < MOST_HELD + 3; number++)
-      a.transport.send({ host: b.process.machine.address, port: 7390 }, Uint8Array.of(1))
+    for (let number = 0; number < MOST_HELD + 3; number++) a.transport.send({ host: b.process.machine.address, port: 7390 }, Uint8Array.of(1))
     expect(world.network.counters.dropped).toBe(3)
     expect(world.network.release(() => true)).toBe(MOST_HELD)
   })
@@ -95,10 +82,7 @@ describe('A handler of packets', () => {
 
 describe('In a simulation a handler of packets', () => {
   it('is shown number, names and kind, and changes nothing by looking', async () => {
-    const [watched, other] = [0, 1].map(() => new Simulation({ seed: 4, members: 3, network: { loss: 0.2 } })) as [
-      Simulation,
-      Simulation,
-    ]
+    const [watched, other] = [0, 1].map(() => new Simulation({ seed: 4, members: 3, network: { loss: 0.2 } })) as [Simulation, Simulation]
     const numbers: number[] = []
     const kinds = new Set<string>()
     watched.on('packet', ({ number, from, to, kind }) => {
@@ -107,9 +91,7 @@ describe('In a simulation a handler of packets', () => {
     })
     for (const sim of [watched, other]) await sim.run(5_000)
     expect(numbers).toEqual(Array.from({ length: watched.stats().network.sent }, (_, index) => index + 1))
-    expect([...kinds]).toEqual(
-      expect.arrayContaining(['hello to another', 'page to another', 'ping to another', 'ack to another']),
-    )
+    expect([...kinds]).toEqual(expect.arrayContaining(['hello to another', 'page to another', 'ping to another', 'ack to another']))
     expect(watched.traceHash).toBe(other.traceHash)
   })
 
@@ -126,17 +108,11 @@ describe('In a simulation a handler of packets', () => {
     expect(sim.stats().faults.held).toBeGreaterThan(1)
   })
 
-  it.each([['late'], [{ delayMs: -1 }], [{ delayMs: '5' }], [7], [Promise.resolve('drop')]])(
-    'fails the run by an answer that is none: %j',
-    async (answer) => {
-      const sim = new Simulation({ seed: 1 })
-      sim.on('packet', () => answer as PacketVerdict)
-      await expect(sim.run(1_000)).rejects.toMatchObject({
-        code: 'SIMULATION_UNCAUGHT',
-        cause: { code: 'SIMULATION_OPTIONS' },
-      })
-    },
-  )
+  it.each([['late'], [{ delayMs: -1 }], [{ delayMs: '5' }], [7], [Promise.resolve('drop')]])('fails the run by an answer that is none: %j', async (answer) => {
+    const sim = new Simulation({ seed: 1 })
+    sim.on('packet', () => answer as PacketVerdict)
+    await expect(sim.run(1_000)).rejects.toMatchObject({ code: 'SIMULATION_UNCAUGHT', cause: { code: 'SIMULATION_OPTIONS' } })
+  })
 
   it('fails the run by what it throws', async () => {
     const sim = new Simulation({ seed: 1 })
@@ -150,34 +126,24 @@ describe('In a simulation a handler of packets', () => {
 describe('Every datagram', () => {
   it('has one fate, and each copy its own, whatever faults affect them', async () => {
     const verdict = fc.constantFrom<PacketVerdict[]>(undefined, undefined, 'pass', 'drop', 'hold', { delayMs: 3 })
-    await fc.assert(
-      fc.asyncProperty(fc.integer(), fc.array(verdict, { minLength: 100, maxLength: 100 }), async (seed, verdicts) => {
-        const world = new VirtualWorld(seed, {
-          loss: 0.1,
-          bursts: { begin: 0.1, end: 0.5, loss: 1 },
-          duplication: 0.3,
-          corruption: 0.3,
-          reordering: { chance: 0.2, byMs: 4 },
-          spikes: { chance: 0.05, ms: 40 },
-          bytesPerSecond: 20_000,
-          queueBytes: 400,
-          mtu: 60,
-        })
-        const [a, b] = [await world.peer('a'), await world.peer('b')]
-        world.network.inspect(({ number }) => verdicts[number - 1])
-        for (let index = 0; index < 100; index++) {
-          a.send(b, 'x'.repeat(index % 40))
-          if (index === 60) world.network.release(() => true)
-          world.runTo(world.scheduler.nowMs + (index % 7))
-        }
-        world.network.release(() => true)
-        world.runTo(10_000)
-        const { sent, sentBytes, duplicated, ...ends } = world.network.counters
-        expect(Object.values(ends).reduce((sum, count) => sum + count, 0)).toBe(sent + duplicated)
-        expect([sent, b.inbox.length]).toEqual([100, ends.delivered])
-      }),
-      { numRuns: 30 },
-    )
+    await fc.assert(fc.asyncProperty(fc.integer(), fc.array(verdict, { minLength: 100, maxLength: 100 }), async (seed, verdicts) => {
+      const world = new VirtualWorld(seed, {
+        loss: 0.1, bursts: { begin: 0.1, end: 0.5, loss: 1 }, duplication: 0.3, corruption: 0.3, reordering: { chance: 0.2, byMs: 4 },
+        spikes: { chance: 0.05, ms: 40 }, bytesPerSecond: 20_000, queueBytes: 400, mtu: 60,
+      })
+      const [a, b] = [await world.peer('a'), await world.peer('b')]
+      world.network.inspect(({ number }) => verdicts[number - 1])
+      for (let index = 0; index < 100; index++) {
+        a.send(b, 'x'.repeat(index % 40))
+        if (index === 60) world.network.release(() => true)
+        world.runTo(world.scheduler.nowMs + (index % 7))
+      }
+      world.network.release(() => true)
+      world.runTo(10_000)
+      const { sent, sentBytes, duplicated, ...ends } = world.network.counters
+      expect(Object.values(ends).reduce((sum, count) => sum + count, 0)).toBe(sent + duplicated)
+      expect([sent, b.inbox.length]).toEqual([100, ends.delivered])
+    }), { numRuns: 30 })
   })
 })
 

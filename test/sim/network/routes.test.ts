@@ -17,15 +17,11 @@ interface Talker {
 async function talker(world: VirtualWorld, name: string, host = '0.0.0.0', port = 7390): Promise<Talker> {
   const process = world.process(name)
   const [heard, failed]: [string[], string[]] = [[], []]
-  const transport = await process.bind(
-    { host, port, unref: false },
-    {
-      datagram: (from, bytes) => heard.push(`${new TextDecoder().decode(bytes)} from ${from.host}:${from.port}`),
-      trouble: (trouble) => failed.push((trouble.cause as NodeJS.ErrnoException).code ?? ''),
-    },
-  )
-  const say = (to: string, text: string, toPort = 7390): void =>
-    transport.send({ host: to, port: toPort }, new TextEncoder().encode(text))
+  const transport = await process.bind({ host, port, unref: false }, {
+    datagram: (from, bytes) => heard.push(`${new TextDecoder().decode(bytes)} from ${from.host}:${from.port}`),
+    trouble: (trouble) => failed.push((trouble.cause as NodeJS.ErrnoException).code ?? ''),
+  })
+  const say = (to: string, text: string, toPort = 7390): void => transport.send({ host: to, port: toPort }, new TextEncoder().encode(text))
   return { process, transport, heard, failed, say }
 }
 
@@ -71,11 +67,7 @@ describe('A host with several addresses', () => {
     c.say('10.0.0.1', 'over IPv4')
     pass(world)
     expect(both.heard).toEqual(['to the socket for both from fd00::1:7390'])
-    expect([a.heard, b.heard, b.failed]).toEqual([
-      ['over IPv4 from 10.0.0.3:7390'],
-      ['over IPv4 from 10.0.0.1:7390'],
-      ['EINVAL'],
-    ])
+    expect([a.heard, b.heard, b.failed]).toEqual([['over IPv4 from 10.0.0.3:7390'], ['over IPv4 from 10.0.0.1:7390'], ['EINVAL']])
     expect(['::', '0.0.0.0'].map((host) => a.process.advertisable(host)[0])).toEqual(['fd00::1', '10.0.0.1'])
   })
 
@@ -123,9 +115,7 @@ describe('A host without network', () => {
     expect([a.heard, a.failed, b.heard, b.failed]).toEqual([[], ['ENETUNREACH'], [], []])
     expect(a.process.advertisable('0.0.0.0')).toEqual(['127.0.0.1'])
     await expect(a.process.resolve('b')).rejects.toMatchObject({ code: 'EAI_AGAIN' })
-    await expect(
-      a.process.bind({ host: '10.0.0.1', port: 1, unref: false }, { datagram: () => {}, trouble: () => {} }),
-    ).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' })
+    await expect(a.process.bind({ host: '10.0.0.1', port: 1, unref: false }, { datagram: () => {}, trouble: () => {} })).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' })
     expect(world.faults.lastDatagramMs('a', ['unreachable'])).toBe(0)
     reconnect()
     b.say('10.0.0.1', 'back')
@@ -209,11 +199,7 @@ describe('A forwarded address', () => {
     pass(world)
     a.say('10.0.0.3', 'answer')
     pass(world)
-    expect([a.heard.length, b.heard, c.heard]).toEqual([
-      3,
-      ['another port from 10.0.0.3:8000'],
-      ['answer from 10.0.0.200:7390'],
-    ])
+    expect([a.heard.length, b.heard, c.heard]).toEqual([3, ['another port from 10.0.0.3:8000'], ['answer from 10.0.0.200:7390']])
   })
 
   it('may lead a host to itself, and moves at once', async () => {
@@ -238,10 +224,7 @@ describe('A connected socket', () => {
     const [a, b] = await talkers(world, 'a', 'b')
     world.network.readdress(b.process.machine, ['10.0.0.2', '10.0.0.100'])
     const asked: Address[] = []
-    await b.process.bind(
-      { host: '0.0.0.0', port: 8000, unref: false },
-      { datagram: (from) => asked.push(from), trouble: () => {} },
-    )
+    await b.process.bind({ host: '0.0.0.0', port: 8000, unref: false }, { datagram: (from) => asked.push(from), trouble: () => {} })
     a.transport.sendConnected({ host: '10.0.0.100', port: 8000 }, Uint8Array.of(1), () => {})
     pass(world)
     const [from] = asked as [Address]

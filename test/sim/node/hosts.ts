@@ -16,15 +16,9 @@ export function answersNode(): void {
 export type Programs = Readonly<Record<string, () => unknown>>
 
 /** One member for each program, which starts with it. Each way takes a millisecond unless the options say otherwise. */
-export function hosts(
-  programs: Programs,
-  options: Partial<SimulationOptions<unknown, unknown>> = {},
-): Simulation<unknown> {
+export function hosts(programs: Programs, options: Partial<SimulationOptions<unknown, unknown>> = {}): Simulation<unknown> {
   return new Simulation<unknown>({
-    seed: 1,
-    members: Object.keys(programs),
-    network: { latencyMs: 1 },
-    ...options,
+    seed: 1, members: Object.keys(programs), network: { latencyMs: 1 }, ...options,
     service: async ({ name }) => await programs[name]?.(),
   })
 }

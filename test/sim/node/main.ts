@@ -43,9 +43,4 @@ async function hashOf(worlds: number, options: PlayOptions<unknown>): Promise<st
 
 const worlds = Number(process.argv[2] ?? 100)
 const shop = checked(keepEach)
-console.log(
-  JSON.stringify({
-    http: await hashOf(worlds, { ...shop, call: (_service, item) => orderByHttp(item) }),
-    fetch: await hashOf(worlds, shop),
-  }),
-)
+console.log(JSON.stringify({ http: await hashOf(worlds, { ...shop, call: (_service, item) => orderByHttp(item) }), fetch: await hashOf(worlds, shop) }))

@@ -10,7 +10,7 @@ answersNode()
 const hello = (): http.Server => http.createServer((_, response) => response.end('hello')).listen(80)
 
 async function ask(): Promise<number | undefined> {
-  const [response] = (await once(http.get('http://a/', { agent: false }), 'response')) as [http.IncomingMessage]
+  const [response] = await once(http.get('http://a/', { agent: false }), 'response') as [http.IncomingMessage]
   return response.resume().statusCode
 }
 
@@ -27,10 +27,7 @@ describe('The moments of a host', () => {
 
   it('are what its service says by its cluster, and not what members say by themselves', async () => {
     const sim = new Simulation<Host>({
-      seed: 1,
-      members: ['a', 'b'],
-      warm: true,
-      network: { latencyMs: 1 },
+      seed: 1, members: ['a', 'b'], warm: true, network: { latencyMs: 1 },
       service: (host) => {
         host.cluster.on('message', ({ reply }) => reply('yes'))
         return host
@@ -54,10 +51,7 @@ describe('The moments of a host', () => {
     expect(seen).toEqual(['a send', 'b send', 'b answer', 'a send'])
   })
 
-  it.each<[Moment, string]>([
-    ['connect', 'ECONNRESET'],
-    ['answer', '200'],
-  ])('come before what follows: a crash right after "%s" leaves the client with %s', async (wanted, outcome) => {
+  it.each<[Moment, string]>([['connect', 'ECONNRESET'], ['answer', '200']])('come before what follows: a crash right after "%s" leaves the client with %s', async (wanted, outcome) => {
     const sim = hosts({ a: hello, b: () => {} })
     sim.on('moment', (host, moment) => {
       if (host === 'a' && moment === wanted) sim.crash('a')

@@ -18,23 +18,15 @@ describe('What cannot be simulated ends the run, with the line that used it', ()
   ])('%s', async (what, use) => {
     const sim = hosts({ a: () => void setTimeout(() => void use(), 10), b: () => {} })
     await expect(sim.run(1000)).rejects.toMatchObject({
-      code: 'SIMULATION_OUTSIDE',
-      message: expect.stringContaining(`a used ${what}, which cannot be simulated`),
-      cause: { stack: expect.stringMatching(/^Error: .*\n +at .*refusals\.test|undici/) },
+      code: 'SIMULATION_OUTSIDE', message: expect.stringContaining(`a used ${what}, which cannot be simulated`), cause: { stack: expect.stringMatching(/^Error: .*\n +at .*refusals\.test|undici/) },
     })
   })
 
   it('a connection that a module keeps for all hosts', async () => {
     let kept: net.Socket | undefined
     const ask = (): unknown => (kept ??= net.connect(80, 'a')).write('hello')
-    const sim = hosts({
-      a: () => net.createServer().listen(80),
-      b: () => void setTimeout(ask, 100),
-      c: () => void setTimeout(ask, 200),
-    })
-    await expect(sim.run(1000)).rejects.toThrow(
-      'c used a connection of b, which a module keeps for all hosts, which cannot be simulated',
-    )
+    const sim = hosts({ a: () => net.createServer().listen(80), b: () => void setTimeout(ask, 100), c: () => void setTimeout(ask, 200) })
+    await expect(sim.run(1000)).rejects.toThrow('c used a connection of b, which a module keeps for all hosts, which cannot be simulated')
   })
 
   it('an open file that a module keeps for all hosts, which would write to the disk of another', async () => {
@@ -57,12 +49,9 @@ it.each(['Bun', 'Deno'])('%s is told that Node is needed, and not which internal
   Reflect.deleteProperty(net.Server.prototype, '_listen2')
   process.versions[runtime.toLowerCase()] = '1.5.0'
   try {
-    expect(privateParts).toThrow(
-      expect.objectContaining({
-        code: 'SIMULATION_NODE',
-        message: expect.stringMatching(new RegExp(`^rollcall/sim/node needs Node, [^_]* ${runtime} [^_]*$`)),
-      }),
-    )
+    expect(privateParts).toThrow(expect.objectContaining({
+      code: 'SIMULATION_NODE', message: expect.stringMatching(new RegExp(`^rollcall/sim/node needs Node, [^_]* ${runtime} [^_]*$`)),
+    }))
   } finally {
     delete process.versions[runtime.toLowerCase()]
     Object.assign(net.Server.prototype, { _listen2: listen })
@@ -73,12 +62,9 @@ it('A Node that lacks what the answers need is refused with the names of that', 
   const { _listen2: listen } = net.Server.prototype as unknown as { readonly _listen2: unknown }
   Reflect.deleteProperty(net.Server.prototype, '_listen2')
   try {
-    expect(privateParts).toThrow(
-      expect.objectContaining({
-        code: 'SIMULATION_NODE',
-        message: `rollcall/sim/node cannot work with Node ${process.version}, which lacks net.Server.prototype._listen2`,
-      }),
-    )
+    expect(privateParts).toThrow(expect.objectContaining({
+      code: 'SIMULATION_NODE', message: `rollcall/sim/node cannot work with Node ${process.version}, which lacks net.Server.prototype._listen2`,
+    }))
   } finally {
     Object.assign(net.Server.prototype, { _listen2: listen })
   }

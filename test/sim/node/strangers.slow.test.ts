@@ -7,8 +7,7 @@ import { answersNode, hosts } from './hosts.ts'
 answersNode()
 
 const shop = (): unknown => http.createServer((_, response) => response.end()).listen(8080)
-const customerOf = (host: string) => (): unknown =>
-  setInterval(() => void http.get(`http://${host}:8080`).on('error', () => {}), 100)
+const customerOf = (host: string) => (): unknown => setInterval(() => void http.get(`http://${host}:8080`).on('error', () => {}), 100)
 
 it('A stranger records no packets of connections, so it can send all that it has recorded', async () => {
   const sim = hosts({ a: shop, b: customerOf('a') })
@@ -25,22 +24,12 @@ it('A stranger refuses connections at once, and hears nothing of them', async ()
   const sim = hosts({ a: () => {} })
   const { address, inbox } = sim.stranger()
   await sim.run(100)
-  const asked = sim.call(
-    'a',
-    () =>
-      new Promise(
-        (resolve) => void http.get(`http://${address}`).on('error', ({ code }: NodeJS.ErrnoException) => resolve(code)),
-      ),
-    { withinMs: 10 },
-  )
+  const asked = sim.call('a', () => new Promise((resolve) => void http.get(`http://${address}`).on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))), { withinMs: 10 })
   expect([await asked, inbox.packets]).toEqual(['ECONNREFUSED', 0])
 })
 
 it('Services that use HTTP come through a scenario with a stranger', async () => {
   const steps: Scenario['steps'] = [{ atMs: 3000, do: 'replay', forMs: 3000, perSecond: 50 }]
-  const { outcome, faults } = await play(
-    { seed: 0, members: 2, sealed: true, steps },
-    { service: ({ name }) => (name === 'm0' ? shop : customerOf('m0'))() },
-  )
+  const { outcome, faults } = await play({ seed: 0, members: 2, sealed: true, steps }, { service: ({ name }) => (name === 'm0' ? shop : customerOf('m0'))() })
   expect([outcome, faults['stranger']]).toEqual([{ ok: true }, expect.any(Number)])
 })

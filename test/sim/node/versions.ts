@@ -13,10 +13,7 @@ const DIFFERENTIAL = fileURLToPath(new URL('differential/main.js', import.meta.u
 
 const hashes = new Set<string>()
 for (const version of process.argv.slice(2).map(versionOf)) {
-  const { http, fetch } = JSON.parse(await outputOf(version, MAIN, WORLDS)) as {
-    readonly http: string
-    readonly fetch: string
-  }
+  const { http, fetch } = JSON.parse(await outputOf(version, MAIN, WORLDS)) as { readonly http: string; readonly fetch: string }
   console.log(`Node ${version.wanted}: ${WORLDS} worlds twice, with node:http ${http}, with fetch ${fetch}`)
   hashes.add(http)
   const [file, ...first] = version.program

@@ -33,8 +33,7 @@ function talkative({ cluster }: Host): { heard: number } {
   setInterval(() => {
     const peers = cluster.peers()
     const peer = peers[Math.floor(Math.random() * peers.length)]
-    if (peer !== undefined)
-      cluster.send(peer.name, { at: performance.now(), wall: Date.now(), heard: state.heard, luck: Math.random() })
+    if (peer !== undefined) cluster.send(peer.name, { at: performance.now(), wall: Date.now(), heard: state.heard, luck: Math.random() })
     if (Math.random() < 0.1) cluster.setMetadata({ heard: state.heard }).catch(() => undefined)
   }, TALK_MS)
   return state
@@ -42,10 +41,7 @@ function talkative({ cluster }: Host): { heard: number } {
 
 /** Says to all what its disk has of all that it was called with. */
 async function keep({ cluster }: Host, what: unknown): Promise<void> {
-  const kept = await appendFile('/data/kept', `${JSON.stringify(what)}\n`, { flush: true }).then(
-    () => readFile('/data/kept', 'utf8'),
-    ({ code }: NodeJS.ErrnoException) => code,
-  )
+  const kept = await appendFile('/data/kept', `${JSON.stringify(what)}\n`, { flush: true }).then(() => readFile('/data/kept', 'utf8'), ({ code }: NodeJS.ErrnoException) => code)
   await cluster.broadcast(kept)
 }
 
@@ -76,28 +72,16 @@ const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
 const DRAWN = [1, 2, 3]
 
 /** Key: name. */
-export const CASES: ReadonlyMap<string, Case> = new Map(
-  [...writtenCases(), ...drawnCases(), ...LIFECYCLE_CASES, ...START_CASES, FAILOVER_CASE].map((one) => [one.name, one]),
-)
+export const CASES: ReadonlyMap<string, Case> = new Map([...writtenCases(), ...drawnCases(), ...LIFECYCLE_CASES, ...START_CASES, FAILOVER_CASE].map((one) => [one.name, one]))
 
 function writtenCases(): readonly Case[] {
-  const names = readdirSync(SCENARIOS)
-    .filter((file) => file.endsWith('.json'))
-    .map((file) => file.slice(0, -'.json'.length))
-    .sort()
-  return names.map((name) => ({
-    name,
-    scenario: parseScenario(readFileSync(new URL(`${name}.json`, SCENARIOS), 'utf8')),
-    options: OPTIONS[name] ?? {},
-  }))
+  const names = readdirSync(SCENARIOS).filter((file) => file.endsWith('.json')).map((file) => file.slice(0, -'.json'.length)).sort()
+  return names.map((name) =>
+    ({ name, scenario: parseScenario(readFileSync(new URL(`${name}.json`, SCENARIOS), 'utf8')), options: OPTIONS[name] ?? {} }))
 }
 
 function drawnCases(): readonly Case[] {
-  return DRAWN.map((seed) => ({
-    name: `drawn-${seed}`,
-    scenario: drawScenario(seed, { membersAtMost: 5 }),
-    options: {},
-  }))
+  return DRAWN.map((seed) => ({ name: `drawn-${seed}`, scenario: drawScenario(seed, { membersAtMost: 5 }), options: {} }))
 }
 
 /** A path below the folder of the pins. */
@@ -107,6 +91,5 @@ export function inFolder(file: string): string {
 
 /** The folder with the manifest. */
 function top(from: URL): URL {
-  for (let folder = from; ; folder = new URL('..', folder))
-    if (existsSync(new URL('package.json', folder))) return folder
+  for (let folder = from; ; folder = new URL('..', folder)) if (existsSync(new URL('package.json', folder))) return folder
 }

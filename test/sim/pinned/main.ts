@@ -12,6 +12,5 @@ await install()
 const [command, ...names] = process.argv.slice(2)
 
 if (command === 'pin') writePins(await playPins(NAMES))
-else if (command === 'trace')
-  for (const name of names) process.stdout.write(`${(await traced(name)).lines.join('\n')}\n`)
+else if (command === 'trace') for (const name of names) process.stdout.write(`${(await traced(name)).lines.join('\n')}\n`)
 else process.stdout.write(`${JSON.stringify(await playPins(command === undefined ? NAMES : [command, ...names]))}\n`)

@@ -21,10 +21,7 @@ export function outputOf({ wanted, program: [file, ...first] }: Version, ...word
   return new Promise((resolve, reject) => {
     execFile(file, [...first, ...words], { maxBuffer: MOST_BYTES }, (error, output, errors) => {
       if (error === null) resolve(output)
-      else
-        reject(
-          new Error(`Node ${wanted} cannot run ${words.join(' ')}: ${errors.trim() === '' ? error.message : errors}`),
-        )
+      else reject(new Error(`Node ${wanted} cannot run ${words.join(' ')}: ${errors.trim() === '' ? error.message : errors}`))
     })
   })
 }

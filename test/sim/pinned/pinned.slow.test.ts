@@ -36,35 +36,21 @@ describe('The pinned runs together', () => {
   const scenarios = [...CASES.values()].map(({ scenario }) => scenario)
 
   it('have each kind of fault, each fate of a datagram and each event', async () => {
-    const stats = (await Promise.all(NAMES.map(run))).flatMap(({ report }) =>
-      report === undefined ? [] : [report.stats],
-    )
+    const stats = (await Promise.all(NAMES.map(run))).flatMap(({ report }) => (report === undefined ? [] : [report.stats]))
     expect(FAULT_KINDS.filter((kind) => !stats.some(({ faults }) => faults[kind] > 0))).toEqual([])
     // Only a handler of packets drops some.
     const fates = ['delivered', 'lost', 'cut', 'refused', 'unanswered', 'overflowed', 'oversized'] as const
     expect(fates.filter((fate) => !stats.some(({ network }) => network[fate] > 0))).toEqual([])
     const events = ['joins', 'updates', 'suspicions', 'recoveries'] as const
     expect(events.filter((event) => !stats.some(({ membership }) => membership[event] > 0))).toEqual([])
-    expect(
-      (['left', 'failed', 'replaced'] as const).filter(
-        (reason) => !stats.some(({ membership }) => membership.leaves[reason] > 0),
-      ),
-    ).toEqual([])
+    expect((['left', 'failed', 'replaced'] as const).filter((reason) => !stats.some(({ membership }) => membership.leaves[reason] > 0))).toEqual([])
   })
 
   it('have each kind of step and of latency', () => {
-    const steps: ReadonlySet<Step['do']> = new Set(
-      scenarios.flatMap((scenario) => scenario.steps.map((step) => step.do)),
-    )
+    const steps: ReadonlySet<Step['do']> = new Set(scenarios.flatMap((scenario) => scenario.steps.map((step) => step.do)))
     expect(STEP_KINDS.filter((kind) => !steps.has(kind))).toEqual([])
     const latencies = scenarios.map(({ network }) => network?.latencyMs)
-    const shapes = latencies.map((latency) =>
-      typeof latency === 'object' && 'distribution' in latency
-        ? latency.distribution
-        : Array.isArray(latency)
-          ? 'uniform'
-          : typeof latency,
-    )
+    const shapes = latencies.map((latency) => (typeof latency === 'object' && 'distribution' in latency ? latency.distribution : Array.isArray(latency) ? 'uniform' : typeof latency))
     expect(new Set(shapes)).toEqual(new Set(['undefined', 'number', 'uniform', 'exponential', 'log-normal']))
   })
 })
@@ -77,18 +63,14 @@ describe('A run that is no longer as it is pinned', () => {
 
   it('is told with the first line that differs, what stands before it, and how to renew the pins', () => {
     const problem = told(lines.with(300, '300 ms: another line'))
-    expect(problem).toContain(
-      'a has the trace hash after, and before is pinned;\nthe first line that differs is 301:\n',
-    )
+    expect(problem).toContain('a has the trace hash after, and before is pinned;\nthe first line that differs is 301:\n')
     expect(problem).toContain('  before: 299 ms: line 299\n  now:    300 ms: another line\n')
     expect(problem).toContain('trace a\n')
     expect(problem).toContain('npm run record rewrites all pins')
   })
 
   it('is told with its end where it is shorter, and with what is more where it is longer', () => {
-    expect(told(lines.slice(0, 200))).toContain(
-      'is 201:\n  before: 197 ms: line 197\n  before: 198 ms: line 198\n  before: 199 ms: line 199\n  now:    (ended)',
-    )
+    expect(told(lines.slice(0, 200))).toContain('is 201:\n  before: 197 ms: line 197\n  before: 198 ms: line 198\n  before: 199 ms: line 199\n  now:    (ended)')
     expect(told([...lines, 'one more'])).toContain('is 501:')
   })
 
@@ -99,9 +81,7 @@ describe('A run that is no longer as it is pinned', () => {
   })
 
   it('is found at its first line, but for one change in 64 that a mark does not see: then at the next', () => {
-    const found = lines.map((line, index) =>
-      differingLine(pin, pinOf({ lines: lines.with(index, `${line}!`), traceHash: '' })),
-    )
+    const found = lines.map((line, index) => differingLine(pin, pinOf({ lines: lines.with(index, `${line}!`), traceHash: '' })))
     const late = found.filter((number, index) => number !== index + 1)
     expect(late.length).toBeLessThan(25)
     expect(found.filter((number, index) => Math.abs((number ?? Infinity) - (index + 1)) > 2)).toEqual([])
@@ -110,9 +90,7 @@ describe('A run that is no longer as it is pinned', () => {
 
 describe('Two traces', () => {
   it('are told apart by the first line in which they differ, in both', () => {
-    expect(differenceOf(['Node 20', 'Node 4'], ['a', 'b', 'c'], ['a', 'b', 'd'])).toBe(
-      'the first line that differs is 3:\n  before: a\n  before: b\n  Node 20: c\n  Node 4:  d',
-    )
+    expect(differenceOf(['Node 20', 'Node 4'], ['a', 'b', 'c'], ['a', 'b', 'd'])).toBe('the first line that differs is 3:\n  before: a\n  before: b\n  Node 20: c\n  Node 4:  d')
     expect(differenceOf(['one', 'other'], ['a', 'b'], ['a'])).toContain('  one:   b\n  other: (ended)')
     expect(differenceOf(['one', 'other'], ['a', 'b'], ['a', 'b'])).toBeUndefined()
   })

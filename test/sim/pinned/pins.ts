@@ -33,8 +33,7 @@ export interface Traced {
 }
 
 export async function traced(name: string): Promise<Traced> {
-  if (name === ARITHMETIC)
-    return { lines: arithmeticLines(), traceHash: marked(arithmeticLines()).hash, report: undefined }
+  if (name === ARITHMETIC) return { lines: arithmeticLines(), traceHash: marked(arithmeticLines()).hash, report: undefined }
   const found = CASES.get(name)
   if (found === undefined) throw new Error(`${name} is none of ${NAMES.join(', ')}`)
   const lines: string[] = []
@@ -49,9 +48,7 @@ export async function traced(name: string): Promise<Traced> {
 
 export function pinOf({ lines, traceHash }: Pick<Traced, 'lines' | 'traceHash'>): Pin {
   const { marks } = marked(lines)
-  const pieces = Array.from({ length: Math.ceil(marks.length / PIECE) }, (_, index) =>
-    marks.slice(index * PIECE, (index + 1) * PIECE),
-  )
+  const pieces = Array.from({ length: Math.ceil(marks.length / PIECE) }, (_, index) => marks.slice(index * PIECE, (index + 1) * PIECE))
   return { traceHash, marks: pieces }
 }
 

@@ -18,18 +18,12 @@ async function printed(...words: readonly string[]): Promise<string> {
 
 describe('The same run in two processes', () => {
   it('has the same trace hash; else the first line that differs is shown', async () => {
-    const [one, other] = (await Promise.all([printed(...PLAYED), printed(...PLAYED)])).map(
-      (text) => JSON.parse(text) as Pins,
-    )
+    const [one, other] = (await Promise.all([printed(...PLAYED), printed(...PLAYED)])).map((text) => JSON.parse(text) as Pins)
     expect(Object.keys(one ?? {})).toEqual(PLAYED)
     const name = PLAYED.find((each) => one?.[each]?.traceHash !== other?.[each]?.traceHash)
     if (name !== undefined) {
-      const [first, second] = (await Promise.all([printed('trace', name), printed('trace', name)])).map((text) =>
-        text.split('\n'),
-      )
-      expect.fail(
-        `${name} is not the same in two processes; ${differenceOf(['one', 'other'], first ?? [], second ?? []) ?? 'and was when played once more'}`,
-      )
+      const [first, second] = (await Promise.all([printed('trace', name), printed('trace', name)])).map((text) => text.split('\n'))
+      expect.fail(`${name} is not the same in two processes; ${differenceOf(['one', 'other'], first ?? [], second ?? []) ?? 'and was when played once more'}`)
     }
     expect(one).toEqual(other)
   })
@@ -38,9 +32,7 @@ describe('The same run in two processes', () => {
     const [alone, first] = ['service', 'sealed']
     const env = { ...process.env, TZ: 'Pacific/Chatham', LANG: 'tr_TR.UTF-8', LC_ALL: 'tr_TR.UTF-8' }
     const elsewhere = promisify(execFile)(process.execPath, [MAIN, first, alone], { env })
-    const [here, there] = (await Promise.all([printed(alone), elsewhere.then(({ stdout }) => stdout)])).map(
-      (text) => JSON.parse(text) as Pins,
-    )
+    const [here, there] = (await Promise.all([printed(alone), elsewhere.then(({ stdout }) => stdout)])).map((text) => JSON.parse(text) as Pins)
     expect(there?.[alone]).toEqual(here?.[alone])
   })
 })

@@ -34,29 +34,23 @@ async function difference(one: Version, onePins: Pins, other: Version, otherPins
 }
 
 const versions = process.argv.slice(2).map(versionOf)
-const played = await Promise.all(
-  versions.map(async (version) => ({
-    version,
-    release: (await outputOf(version, '--version')).trim(),
-    pins: JSON.parse(await outputOf(version, MAIN)) as Pins,
-  })),
-)
+const played = await Promise.all(versions.map(async (version) => ({
+  version,
+  release: (await outputOf(version, '--version')).trim(),
+  pins: JSON.parse(await outputOf(version, MAIN)) as Pins,
+})))
 const [first] = played
 if (first === undefined) throw new Error('name the versions of Node, such as 20 22 24 26')
 
-const problems = (
-  await Promise.all([
-    ...played.slice(1).map(({ version, pins }) => difference(first.version, first.pins, version, pins)),
-    unpinned(first.version, first.pins),
-  ])
-).filter((problem) => problem !== undefined)
+const problems = (await Promise.all([
+  ...played.slice(1).map(({ version, pins }) => difference(first.version, first.pins, version, pins)),
+  unpinned(first.version, first.pins),
+])).filter((problem) => problem !== undefined)
 
 for (const name of NAMES) {
   const hashes = played.map(({ pins }) => pins[name]?.traceHash ?? '')
   console.log(`${name.padEnd(14)} ${[...new Set(hashes)].join(' ')}${new Set(hashes).size === 1 ? '' : ' DIFFER'}`)
 }
-console.log(
-  `\nplayed on Node ${played.map(({ release }) => release).join(', ')}: ${problems.length === 0 ? 'the same everywhere, and as pinned' : 'NOT the same'}`,
-)
+console.log(`\nplayed on Node ${played.map(({ release }) => release).join(', ')}: ${problems.length === 0 ? 'the same everywhere, and as pinned' : 'NOT the same'}`)
 for (const problem of problems) console.log(`\n${problem}`)
 process.exitCode = problems.length === 0 ? 0 : 1

@@ -15,9 +15,7 @@ const SCENARIO: Scenario = { seed: 7, members: 3, steps: [{ atMs: 2000, do: 'res
 
 /** What a program gets from the platform's shell: sh or cmd.exe. */
 function wordsFromShell(words: string): readonly string[] {
-  return JSON.parse(
-    execSync(`"${process.execPath}" -p "JSON.stringify(process.argv.slice(1))" -- ${words}`, { encoding: 'utf8' }),
-  )
+  return JSON.parse(execSync(`"${process.execPath}" -p "JSON.stringify(process.argv.slice(1))" -- ${words}`, { encoding: 'utf8' }))
 }
 
 describe('The command that plays a scenario again', () => {
@@ -41,17 +39,7 @@ describe('The command that plays a scenario again', () => {
     expect(replayCommand(SCENARIO, '--a.json', 'npm run sim --')).toBe('npm run sim -- run --scenario ./--a.json')
   })
 
-  it.each([
-    'my files/a.json',
-    '$(date).json',
-    '`date`.json',
-    "it's.json",
-    String.raw`a\b.json`,
-    '"a".json',
-    '*.json',
-    '-a.json',
-    'a;b.json',
-  ])('reaches the program through a shell as %j', (file) => {
+  it.each(['my files/a.json', '$(date).json', '`date`.json', "it's.json", String.raw`a\b.json`, '"a".json', '*.json', '-a.json', 'a;b.json'])('reaches the program through a shell as %j', (file) => {
     const words = wordsFromShell(replayCommand(SCENARIO, file, ''))
     expect(words.slice(0, 2)).toEqual(['run', '--scenario'])
     expect(normalize(words[2] ?? '')).toBe(normalize(file))
@@ -59,26 +47,8 @@ describe('The command that plays a scenario again', () => {
   })
 
   it('passes on the arguments and variables of a program unchanged', () => {
-    const args = [
-      '',
-      '{name}',
-      'a b',
-      '{"a": "b & c"}',
-      'C:\\a b\\',
-      'a\\"b',
-      'a^b|c',
-      '5%',
-      '%PATH%',
-      '%OS% and %OS%',
-      '$HOME',
-    ]
+    const args = ['', '{name}', 'a b', '{"a": "b & c"}', 'C:\\a b\\', 'a\\"b', 'a^b|c', '5%', '%PATH%', '%OS% and %OS%', '$HOME']
     const command = entryFileArguments({ file: 'a.js', env: ['@m0,m1:ROLE=a'], args })
-    expect(wordsFromShell(command)).toEqual([
-      '--program',
-      'a.js',
-      '--env',
-      '@m0,m1:ROLE=a',
-      ...args.map((arg) => `--arg=${arg}`),
-    ])
+    expect(wordsFromShell(command)).toEqual(['--program', 'a.js', '--env', '@m0,m1:ROLE=a', ...args.map((arg) => `--arg=${arg}`)])
   })
 })

@@ -73,8 +73,7 @@ describe('a virtual process', () => {
   it('draws other random numbers in each life, on each host and for each purpose, and the same ones again', () => {
     const world = new VirtualWorld(5)
     const [hostA, hostB] = [world.network.add('a'), world.network.add('b')]
-    const draw = (host: typeof hostA, life: number): number =>
-      new VirtualProcess(world, host, life).randomness('nonce').uint32()
+    const draw = (host: typeof hostA, life: number): number => new VirtualProcess(world, host, life).randomness('nonce').uint32()
     expect(new Set([draw(hostA, 1), draw(hostA, 2), draw(hostB, 1)]).size).toBe(3)
     expect(draw(hostA, 2)).toBe(draw(hostA, 2))
     const { randomness } = new VirtualProcess(world, hostA, 1)
@@ -96,11 +95,7 @@ describe('a virtual process', () => {
   it('tells others its own address for a wildcard, and otherwise the host it was given', () => {
     const process = new VirtualWorld().process('a')
     expect(process.hostName()).toBe('a')
-    expect(['0.0.0.0', '::', '10.0.0.1'].map((host) => process.advertisable(host))).toEqual([
-      ['10.0.0.1'],
-      ['10.0.0.1'],
-      ['10.0.0.1'],
-    ])
+    expect(['0.0.0.0', '::', '10.0.0.1'].map((host) => process.advertisable(host))).toEqual([['10.0.0.1'], ['10.0.0.1'], ['10.0.0.1']])
   })
 })
 
@@ -190,13 +185,7 @@ async function pair(): Promise<Pair> {
   const [a, b] = [await world.peer('a'), await world.peer('b')]
   const refusals: number[] = []
   const to = addressOf(b)
-  return {
-    world,
-    a,
-    b,
-    refusals,
-    send: () => a.transport.sendConnected(to, BYTES, () => void refusals.push(world.scheduler.nowMs)),
-  }
+  return { world, a, b, refusals, send: () => a.transport.sendConnected(to, BYTES, () => void refusals.push(world.scheduler.nowMs)) }
 }
 
 describe('A process that sends from a connected socket', () => {
@@ -230,8 +219,7 @@ describe('A process that sends from a connected socket', () => {
 
   it('hears an answer as if it had come to its socket, for 500 ms', async () => {
     const { world, a, b, send } = await pair()
-    const answer = (text: string): void =>
-      b.transport.send(b.inbox.at(-1)?.from ?? addressOf(a), new TextEncoder().encode(text))
+    const answer = (text: string): void => b.transport.send(b.inbox.at(-1)?.from ?? addressOf(a), new TextEncoder().encode(text))
     send()
     world.runTo(10)
     answer('yes')

@@ -131,22 +131,16 @@ describe('A process that is blocked', () => {
     world.runTo(49)
     expect([log, texts(a), texts(b), world.network.counters.sent]).toEqual([['timer at 10'], [], [], 1])
     world.runTo(60)
-    expect([a.inbox, b.inbox].map(([first]) => [first?.text, first?.atMs])).toEqual([
-      ['there', 50],
-      ['back', 51],
-    ])
+    expect([a.inbox, b.inbox].map(([first]) => [first?.text, first?.atMs])).toEqual([['there', 50], ['back', 51]])
   })
 
   it('sends what waited in its order, as it was, and only then reads what came', async () => {
     const { world, a, b } = await scene()
     const bytes = Uint8Array.of(65)
-    const echo = await a.process.bind(
-      { host: '0.0.0.0', port: 8000, unref: false },
-      {
-        datagram: () => a.send(b, 'echo'),
-        trouble: () => {},
-      },
-    )
+    const echo = await a.process.bind({ host: '0.0.0.0', port: 8000, unref: false }, {
+      datagram: () => a.send(b, 'echo'),
+      trouble: () => {},
+    })
     a.process.standstill.blockage.begin(50)
     a.transport.send({ host: b.process.machine.address, port: 7390 }, bytes)
     bytes.fill(66)
@@ -169,9 +163,7 @@ describe('A process that is blocked', () => {
     const { world, a, b, log } = await scene()
     a.process.standstill.blockage.begin(50)
     b.send(a, 'unread')
-    a.process.timer(10, () =>
-      a.transport.whenDrained(() => log.push(`judged at ${world.scheduler.nowMs} with ${a.inbox.length} read`)),
-    )
+    a.process.timer(10, () => a.transport.whenDrained(() => log.push(`judged at ${world.scheduler.nowMs} with ${a.inbox.length} read`)))
     world.runTo(20)
     expect(log).toEqual(['judged at 10 with 0 read'])
   })
@@ -187,26 +179,17 @@ describe('A process that is blocked', () => {
     expect(log).toEqual(['passes at 50'])
   })
 
-  it.each([
-    [50, 30],
-    [30, 50],
-  ])(
-    'until %i ms, and that also stands still until %i ms, delays its timers until the second and its packets until both',
-    async (blockedMs, stillMs) => {
-      const { world, a, b, log } = await scene()
-      a.process.timer(10, () => log.push(`timer at ${world.scheduler.nowMs}`))
-      a.process.standstill.blockage.begin(blockedMs)
-      a.process.standstill.begin(stillMs)
-      b.send(a, 'there')
-      a.send(b, 'back')
-      world.runTo(100)
-      expect(log).toEqual([`timer at ${stillMs}`])
-      expect([a.inbox, b.inbox].map(([first]) => [first?.text, first?.atMs])).toEqual([
-        ['there', 50],
-        ['back', 51],
-      ])
-    },
-  )
+  it.each([[50, 30], [30, 50]])('until %i ms, and that also stands still until %i ms, delays its timers until the second and its packets until both', async (blockedMs, stillMs) => {
+    const { world, a, b, log } = await scene()
+    a.process.timer(10, () => log.push(`timer at ${world.scheduler.nowMs}`))
+    a.process.standstill.blockage.begin(blockedMs)
+    a.process.standstill.begin(stillMs)
+    b.send(a, 'there')
+    a.send(b, 'back')
+    world.runTo(100)
+    expect(log).toEqual([`timer at ${stillMs}`])
+    expect([a.inbox, b.inbox].map(([first]) => [first?.text, first?.atMs])).toEqual([['there', 50], ['back', 51]])
+  })
 
   it('that is killed meanwhile sends nothing more', async () => {
     const { world, a, b, log } = await scene()
@@ -228,9 +211,7 @@ describe('A process that is blocked', () => {
       return sim.stats().faults.buffer
     }
     expect([await lost(2_097_152), (await lost(4_096)) > 0]).toEqual([0, true])
-    expect(() => new Simulation({ seed: 1, receiveBufferBytes: 0.5 })).toThrow(
-      expect.objectContaining({ code: 'SIMULATION_OPTIONS' }),
-    )
+    expect(() => new Simulation({ seed: 1, receiveBufferBytes: 0.5 })).toThrow(expect.objectContaining({ code: 'SIMULATION_OPTIONS' }))
   })
 })
 
@@ -241,19 +222,13 @@ describe('A member that stands still', () => {
       await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
       const fromMs = sim.now
       const told: string[] = []
-      const note = (what: string): void =>
-        void told.push(`${what} after ${Math.round((sim.now - fromMs) / 100) / 10} s`)
+      const note = (what: string): void => void told.push(`${what} after ${Math.round((sim.now - fromMs) / 100) / 10} s`)
       sim.on('update', (observer) => void (observer === 'm0' && note('metadata')))
       sim.on('leave', (observer, member, reason) => void (observer === 'm0' && note(`${member.name} ${reason}`)))
       for (const host of ['m1', 'm2', 'm3']) sim.pause(host, 500)
       sim.tell('m1', (cluster) => void cluster.setMetadata({ version: 2 }))
       sim.leave('m2')
-      const asked = sim
-        .call('m3', (service) => service.ask())
-        .then(
-          () => note('answer'),
-          () => note('no answer'),
-        )
+      const asked = sim.call('m3', (service) => service.ask()).then(() => note('answer'), () => note('no answer'))
       if (end) for (const host of ['m1', 'm3']) sim.crash(host)
       await asked
       await sim.run(1000)
@@ -265,9 +240,7 @@ describe('A member that stands still', () => {
 })
 
 /** Eight members, of whom the second is blocked, or stands still, for half a minute. */
-async function away(
-  how: 'block' | 'pause',
-): Promise<{ sim: Simulation; sent: number; probes: number; told: string[] }> {
+async function away(how: 'block' | 'pause'): Promise<{ sim: Simulation; sent: number; probes: number; told: string[] }> {
   const sim = new Simulation({ seed: 4, members: 8 })
   await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
   await sim.run(5_000)
@@ -325,12 +298,7 @@ describe('A process on a busy machine', () => {
   it('is woken late by timers and datagrams, by what was asked for on the average, until the machine has nothing else to do', async () => {
     const { world, a, b } = await scene()
     const late: number[] = []
-    a.process.machine.load = new Load(
-      world.scheduler,
-      100_000,
-      { lateMs: 40, datagramMs: 0 },
-      world.streams.open('load'),
-    )
+    a.process.machine.load = new Load(world.scheduler, 100_000, { lateMs: 40, datagramMs: 0 }, world.streams.open('load'))
     for (let dueMs = 1000; dueMs < 200_000; dueMs += 1000) {
       a.process.timer(dueMs, () => late.push(world.scheduler.nowMs - dueMs))
       b.process.timer(dueMs + 500, () => b.send(a, String(dueMs + 501)))
@@ -347,12 +315,7 @@ describe('A process on a busy machine', () => {
 
   it('takes its time for each datagram: what comes meanwhile waits, and is dropped when the buffer is full', async () => {
     const { world, a, b } = await scene()
-    a.process.machine.load = new Load(
-      world.scheduler,
-      100_000,
-      { lateMs: 0.001, datagramMs: 10 },
-      world.streams.open('load'),
-    )
+    a.process.machine.load = new Load(world.scheduler, 100_000, { lateMs: 0.001, datagramMs: 10 }, world.streams.open('load'))
     for (let number = 0; number < 96; number++) b.send(a, String(number))
     world.runTo(300)
     expect(a.inbox).toHaveLength(32)

@@ -8,9 +8,7 @@ import { Simulation } from '../../../sim/index.ts'
 import { Chromium, LAPTOP, type Look } from './chromium.ts'
 import { failureOf, pausedHolder } from './planted.ts'
 
-const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) =>
-  (['light', 'dark'] as const).map((scheme) => ({ width, scheme })),
-)
+const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) => (['light', 'dark'] as const).map((scheme) => ({ width, scheme })))
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-report-'))
 const file = join(folder, 'report.html')
@@ -50,8 +48,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await using browser = await Chromium.start()
     await browser.open(marked, { width: 1280, scheme: 'light' })
     await browser.evaluate(`document.querySelector('.plot.wide').focus()`)
-    const look = () =>
-      browser.evaluate(`(() => {
+    const look = () => browser.evaluate(`(() => {
       const matrix = document.querySelector('#matrix')
       const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
       const fill = getComputedStyle(document.documentElement).getPropertyValue('--indirect').slice(1)
@@ -59,41 +56,28 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       return { isFilled, now: document.querySelector('#now').textContent }
     })()`)
     await browser.press('End', 35)
-    expect(await look()).toEqual({
-      isFilled: true,
-      now: expect.stringContaining('No direct link from m0 to m1; from m1 to m0.'),
-    })
+    expect(await look()).toEqual({ isFilled: true, now: expect.stringContaining('No direct link from m0 to m1; from m1 to m0.') })
     await browser.press('Home', 36)
     expect(await look()).toEqual({ isFilled: false, now: expect.not.stringContaining('No direct link') })
   })
 
-  it.each([1280, 400])(
-    'labels every row and column of the matrix with the end of its name, %i px wide',
-    async (width) => {
-      const members = [
-        'price-1',
-        'price-2',
-        'stock-1',
-        'stock-2',
-        'storefront-7d9f8b6c5-x2k4p',
-        'storefront-7d9f8b6c5-q8z7w',
-      ]
-      await using sim = new Simulation({ seed: 7, members, warm: true })
-      await sim.run(1370)
-      const named = join(folder, 'named.html')
-      await sim.report(named)
-      await using browser = await Chromium.start()
-      await browser.open(named, { width, scheme: 'light' })
-      const labels = await browser.evaluate<string[]>(`(() => {
+  it.each([1280, 400])('labels every row and column of the matrix with the end of its name, %i px wide', async (width) => {
+    const members = ['price-1', 'price-2', 'stock-1', 'stock-2', 'storefront-7d9f8b6c5-x2k4p', 'storefront-7d9f8b6c5-q8z7w']
+    await using sim = new Simulation({ seed: 7, members, warm: true })
+    await sim.run(1370)
+    const named = join(folder, 'named.html')
+    await sim.report(named)
+    await using browser = await Chromium.start()
+    await browser.open(named, { width, scheme: 'light' })
+    const labels = await browser.evaluate<string[]>(`(() => {
       const labels = []
       CanvasRenderingContext2D.prototype.fillText = (text) => labels.push(text)
       dispatchEvent(new Event('resize'))
       return labels
     })()`)
-      const shown = [...members.slice(0, 4), 'storefro…-x2k4p', 'storefro…-q8z7w']
-      expect(labels).toEqual(shown.flatMap((label) => [label, label]))
-    },
-  )
+    const shown = [...members.slice(0, 4), 'storefro…-x2k4p', 'storefro…-q8z7w']
+    expect(labels).toEqual(shown.flatMap((label) => [label, label]))
+  })
 
   it.each(LOOKS)('is drawn $width px wide in $scheme, all of it fits, and nothing else is asked for', async (look) => {
     await chromium.open(file, look)
@@ -107,11 +91,9 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect([...new Set(chromium.requests)]).toEqual([pathToFileURL(file).href])
   })
 
-  it.each(['light', 'dark'] as const)(
-    'has text with a contrast of at least 4.5 to 1, and fills of 2 to 1, in %s',
-    async (scheme) => {
-      await chromium.open(file, { width: 1280, scheme })
-      const contrasts = await chromium.evaluate<Record<string, number>>(`(() => {
+  it.each(['light', 'dark'] as const)('has text with a contrast of at least 4.5 to 1, and fills of 2 to 1, in %s', async (scheme) => {
+    await chromium.open(file, { width: 1280, scheme })
+    const contrasts = await chromium.evaluate<Record<string, number>>(`(() => {
       const style = getComputedStyle(document.documentElement)
       const light = (name) => {
         const parts = style.getPropertyValue(name).trim().match(/[0-9a-f]{2}/g).map((part) => parseInt(part, 16) / 255)
@@ -122,9 +104,8 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       const fills = [['--alive', '--suspect'], ['--alive', '--indirect'], ['--alive', '--gone'], ['--suspect', '--gone']].map(([one, other]) => [one + ' beside ' + other, 2.3 * contrast(one, other)])
       return Object.fromEntries([...fills, ...['--ink', '--soft', '--alarm', '--caution'].flatMap((text) => ['--paper', '--gone'].map((ground) => [text + ' on ' + ground, contrast(text, ground)]))])
     })()`)
-      expect(Object.entries(contrasts).filter(([, contrast]) => contrast < 4.5)).toEqual([])
-    },
-  )
+    expect(Object.entries(contrasts).filter(([, contrast]) => contrast < 4.5)).toEqual([])
+  })
 
   it('names the failure and the holder of a lease, and does not praise the member lists beside them', async () => {
     const { sim, second } = await pausedHolder()
@@ -133,9 +114,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await sim.report(failed)
     await chromium.open(failed, { width: 1280, scheme: 'light' })
     const aside = await chromium.evaluate<string>(`document.querySelector('aside').innerText`)
-    expect(aside).toMatch(
-      new RegExp(`^Failed: the invariant "the holder stays" did not hold.*${second} holds lease "billing"`, 's'),
-    )
+    expect(aside).toMatch(new RegExp(`^Failed: the invariant "the holder stays" did not hold.*${second} holds lease "billing"`, 's'))
     expect(aside).not.toMatch(/correct|up to date/)
   })
 
@@ -168,9 +147,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await chromium.click(x, y)
     const why = await chromium.evaluate<string>(`document.querySelector('#why').textContent`)
     expect(why).toMatch(/^Why was m3 declared failed by m\d\?/)
-    expect(why).toMatch(
-      /(?:had probed m3 itself and got no answer in time|sent to m3, whose machine replied with ICMP port unreachable)\.In fact, m3 had crashed at 5\.0\ss\.$/,
-    )
+    expect(why).toMatch(/(?:had probed m3 itself and got no answer in time|sent to m3, whose machine replied with ICMP port unreachable)\.In fact, m3 had crashed at 5\.0\ss\.$/)
   })
 
   it('can be read by keyboard: arrows go from change to change, and Enter on a change tells why', async () => {
@@ -188,16 +165,11 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
   })
 
   it('keeps its labels apart, with many gaps and calls, and "FAILED" clear of the edge', async () => {
-    await using sim = new Simulation({
-      seed: 1,
-      members: 4,
-      warm: true,
-      service: ({ cluster }) => {
-        const topic = cluster.topic('prices')
-        topic.subscribe(() => {})
-        return topic
-      },
-    })
+    await using sim = new Simulation({ seed: 1, members: 4, warm: true, service: ({ cluster }) => {
+      const topic = cluster.topic('prices')
+      topic.subscribe(() => {})
+      return topic
+    } })
     for (const name of ['m1', 'm2', 'm3']) {
       await sim.run(1370)
       sim.partition([name])
@@ -234,9 +206,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       seed: 1,
       members: 2,
       service: ({ name, log }) => {
-        log(
-          JSON.stringify({ level: 50, order: `order-of-${name}`, markup, padding: 'x'.repeat(2000), msg: 'no owner' }),
-        )
+        log(JSON.stringify({ level: 50, order: `order-of-${name}`, markup, padding: 'x'.repeat(2000), msg: 'no owner' }))
         log(JSON.stringify({ level: 'warn', message: 'slow' }))
         log(markup)
       },
@@ -246,8 +216,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await sim.report(logs)
     await chromium.open(logs, look)
     const rows = `[...document.querySelector('#log-lines').children].filter((row) => row.offsetHeight > 0)`
-    const shown = () =>
-      chromium.evaluate<string[]>(`${rows}.map((row) => row.innerText.replace(/^.*? s  /, '').trim()).sort()`)
+    const shown = () => chromium.evaluate<string[]>(`${rows}.map((row) => row.innerText.replace(/^.*? s  /, '').trim()).sort()`)
     const focus = (selector: string) => chromium.evaluate(`document.querySelector('${selector}').focus()`)
     expect(await shown()).toHaveLength(6)
     expect(await chromium.evaluate(`new Set(${rows}.map((row) => getComputedStyle(row).color)).size`)).toBe(3)
@@ -289,39 +258,33 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
   })
 
   it.each([
-    '<script>console.error("planted")</script>',
-    '<script>Promise.reject("planted")</script>',
-    '<script>class { planted</script>',
-    '<script src="planted.js"></script>',
+    '<script>console.error("planted")</script>', '<script>Promise.reject("planted")</script>', '<script>class { planted</script>', '<script src="planted.js"></script>',
   ])('fails its test with %s', async (markup) => {
     const broken = join(folder, 'broken.html')
     writeFileSync(broken, readFileSync(file, 'utf8').replace('<header>', `${markup}<header>`))
     await expect(chromium.open(broken, LAPTOP)).rejects.toThrow('console has errors')
   })
 
-  it.each([1366, 1000, 400])(
-    'explains a click without scrolling or covering it, below a long failure, %i px wide',
-    async (width) => {
-      const members = ['x2k4p', 'q8z7w', 'b5n6m'].map((suffix) => `storefront-7d9f8b6c5-${suffix}`)
-      await using sim = new Simulation({ seed: 1, members, service: ({ log }) => void log('a long line '.repeat(30)) })
-      await sim.run(3170)
-      sim.vanish(members[2])
-      await sim.run(21_300)
-      sim.always('never', () => {
-        throw new Error('a reason\n'.repeat(7))
-      })
-      await failureOf(sim)
-      await show(sim, { ...LAPTOP, width })
-      await chromium.clickOn('#changes button')
-      expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m declared failed.*vanished/)
-      expect(await chromium.visibleText('#changes [aria-pressed=true]')).toContain('declared failed')
-      await chromium.clickOn('#why button')
-      expect(await chromium.visibleText('#why')).toBeNull()
-      await chromium.evaluate('scrollTo(0, 0)')
-      await chromium.clickOn(`.plot.${width === 400 ? 'narrow' : 'wide'} .truth`)
-      expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m /)
-    },
-  )
+  it.each([1366, 1000, 400])('explains a click without scrolling or covering it, below a long failure, %i px wide', async (width) => {
+    const members = ['x2k4p', 'q8z7w', 'b5n6m'].map((suffix) => `storefront-7d9f8b6c5-${suffix}`)
+    await using sim = new Simulation({ seed: 1, members, service: ({ log }) => void log('a long line '.repeat(30)) })
+    await sim.run(3170)
+    sim.vanish(members[2])
+    await sim.run(21_300)
+    sim.always('never', () => {
+      throw new Error('a reason\n'.repeat(7))
+    })
+    await failureOf(sim)
+    await show(sim, { ...LAPTOP, width })
+    await chromium.clickOn('#changes button')
+    expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m declared failed.*vanished/)
+    expect(await chromium.visibleText('#changes [aria-pressed=true]')).toContain('declared failed')
+    await chromium.clickOn('#why button')
+    expect(await chromium.visibleText('#why')).toBeNull()
+    await chromium.evaluate('scrollTo(0, 0)')
+    await chromium.clickOn(`.plot.${width === 400 ? 'narrow' : 'wide'} .truth`)
+    expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m /)
+  })
 
   it('takes the arrows in a fresh page, and Esc after a click on a listed change', async () => {
     await chromium.open(file, LAPTOP)
@@ -333,9 +296,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await chromium.press('Escape', 27)
     expect([await chromium.visibleText('#why'), await isPinned()]).toEqual([null, false])
     await chromium.press('Home', 36)
-    await chromium.evaluate(
-      `document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft', altKey: true, bubbles: true }))`,
-    )
+    await chromium.evaluate(`document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft', altKey: true, bubbles: true }))`)
     expect(await shownMs()).toBe(earlier)
     await chromium.press('ArrowRight', 39)
     expect(await shownMs()).toBeGreaterThan(earlier)
@@ -357,18 +318,11 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     }
     await sim.run(2100)
     await show(sim)
-    for (const [selector, ms, text] of [
-      ['summary', 2740, 'ERROR structured'],
-      ['p', 1370, 'plain'],
-    ]) {
+    for (const [selector, ms, text] of [['summary', 2740, 'ERROR structured'], ['p', 1370, 'plain']]) {
       await chromium.clickOn(`#log-lines ${selector}`)
       expect(await shownMs()).toBe(ms)
       expect(await chromium.evaluate(`document.querySelector('#said p').textContent`)).toContain(text)
-      expect(
-        await chromium.evaluate(
-          `[...document.querySelectorAll('[aria-current=time]')].map((line) => line.textContent)`,
-        ),
-      ).toEqual([expect.stringContaining(text)])
+      expect(await chromium.evaluate(`[...document.querySelectorAll('[aria-current=time]')].map((line) => line.textContent)`)).toEqual([expect.stringContaining(text)])
     }
     for (const id of ['log-lines', 'log-text', 'log-host']) {
       await chromium.evaluate(`document.getElementById('${id}').focus()`)
@@ -379,24 +333,9 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
   })
 
   it.each([
-    [
-      'total loss',
-      (sim) => sim.network({ loss: 1 }),
-      'declared failed',
-      /m1 was running\. Faults meanwhile: every link loses 100/,
-    ],
-    [
-      'a leave',
-      (sim) => void sim.leave('m1'),
-      'marked as left',
-      /In fact, m1 had (?:announced its leave|left at 3\.2 s)\.$/,
-    ],
-    [
-      'a restart',
-      (sim) => sim.restart('m1'),
-      '(?:marked as replaced|declared failed)',
-      /In fact, m1 had restarted at 3\.2 s\.$/,
-    ],
+    ['total loss', (sim) => sim.network({ loss: 1 }), 'declared failed', /m1 was running\. Faults meanwhile: every link loses 100/],
+    ['a leave', (sim) => void sim.leave('m1'), 'marked as left', /In fact, m1 had (?:announced its leave|left at 3\.2 s)\.$/],
+    ['a restart', (sim) => sim.restart('m1'), '(?:marked as replaced|declared failed)', /In fact, m1 had restarted at 3\.2 s\.$/],
     ['a partition', (sim) => sim.partition(['m1']), 'declared failed', /the network was split between the two\.$/],
   ])('says what really happened to a member after %s', async (_, fault, change, truth) => {
     await using sim = new Simulation({ seed: 1, members: 2, warm: true })
@@ -406,9 +345,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await show(sim)
     await chromium.evaluate(`document.querySelector('.plot.wide').focus()`)
     await chromium.press('End', 35)
-    await chromium.evaluate(
-      `[...document.querySelectorAll('#changes button')].find((button) => /m1 ${change}/.test(button.textContent)).click()`,
-    )
+    await chromium.evaluate(`[...document.querySelectorAll('#changes button')].find((button) => /m1 ${change}/.test(button.textContent)).click()`)
     expect(await chromium.visibleText('#why')).toMatch(truth)
   })
 
@@ -422,21 +359,13 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     queries.add('m1', 'db', 'SET a 1')('OK')
     await sim.run(5000)
     await show(sim)
-    const filter = (name, value, event) =>
-      chromium.evaluate(`(() => {
+    const filter = (name, value, event) => chromium.evaluate(`(() => {
       Object.assign(document.querySelector('#queries-${name}'), { value: '${value}' }).dispatchEvent(new Event('${event}'))
       return document.querySelector('#queries-lines').innerText.match(/(?<=ms  ).*/g)
     })()`)
-    const counts = () =>
-      chromium.evaluate(
-        `[...document.querySelectorAll('#queries summary, #queries-count')].map((one) => one.textContent)`,
-      )
+    const counts = () => chromium.evaluate(`[...document.querySelectorAll('#queries summary, #queries-count')].map((one) => one.textContent)`)
     expect(await counts()).toEqual(['Commands and queries: 3', '3 of 3 shown'])
-    expect(await filter('host', 1, 'change')).toEqual([
-      'm1 to db: GET <m1> -> OK',
-      '-- crash m0',
-      'm1 to db: SET a 1 -> OK',
-    ])
+    expect(await filter('host', 1, 'change')).toEqual(['m1 to db: GET <m1> -> OK', '-- crash m0', 'm1 to db: SET a 1 -> OK'])
     expect(await counts()).toEqual(['Commands and queries: 3', '2 of 3 shown'])
     expect(await filter('text', 'get', 'input')).toEqual(['m1 to db: GET <m1> -> OK'])
     await chromium.evaluate(`document.querySelector('#queries-lines > :not([hidden])').click()`)
@@ -453,11 +382,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     sim.crash('m3')
     await sim.run(313_000)
     await show(sim, { width, scheme: 'light' })
-    const { marked, inLine, crossed } = await chromium.evaluate<{
-      marked: number
-      inLine: string[]
-      crossed: string[]
-    }>(`{
+    const { marked, inLine, crossed } = await chromium.evaluate<{ marked: number; inLine: string[]; crossed: string[] }>(`{
       const plot = [...document.querySelectorAll('.plot')].find((one) => one.offsetHeight > 0)
       const points = [...plot.querySelectorAll('.cut')].flatMap((path) => Array.from({ length: path.getTotalLength() }, (_, at) => path.getPointAtLength(at)))
       const labels = (test) => [...plot.querySelectorAll('text')].filter((label) => points.some(test(label.getBBox()))).map((label) => label.textContent)

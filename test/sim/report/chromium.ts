@@ -7,26 +7,14 @@ import type { Readable, Writable } from 'node:stream'
 import { pathToFileURL } from 'node:url'
 
 const FLAGS = [
-  '--headless',
-  '--no-sandbox',
-  '--disable-gpu',
-  '--disable-quic',
-  '--no-first-run',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-  '--remote-debugging-pipe',
+  '--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
+  '--disable-sync', '--remote-debugging-pipe',
 ]
 
 interface Answer {
   readonly id?: number
   readonly method?: string
-  readonly params?: {
-    readonly request?: { readonly url: string }
-    readonly exceptionDetails?: object
-    readonly type?: string
-    readonly entry?: { readonly level: string }
-  }
+  readonly params?: { readonly request?: { readonly url: string }; readonly exceptionDetails?: object; readonly type?: string; readonly entry?: { readonly level: string } }
   readonly result?: Readonly<Record<string, unknown>>
 }
 
@@ -44,12 +32,8 @@ export class Chromium implements AsyncDisposable {
   readonly requests: string[] = []
   readonly #errors: unknown[] = []
   readonly #profile = mkdtempSync(join(tmpdir(), 'rollcall-chromium-'))
-  readonly #process = spawn('chromium', [...FLAGS, `--user-data-dir=${this.#profile}`, 'about:blank'], {
-    stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
-  })
-  readonly #ended = new Promise<void>((resolve, reject) =>
-    this.#process.once('exit', () => resolve()).once('error', reject),
-  )
+  readonly #process = spawn('chromium', [...FLAGS, `--user-data-dir=${this.#profile}`, 'about:blank'], { stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'] })
+  readonly #ended = new Promise<void>((resolve, reject) => this.#process.once('exit', () => resolve()).once('error', reject))
   /** By number of the call. */
   readonly #waiting = new Map<number, (result: Readonly<Record<string, unknown>>) => void>()
   #calls = 0
@@ -64,13 +48,9 @@ export class Chromium implements AsyncDisposable {
       unread = messages.pop() ?? ''
       for (const message of messages) chromium.#take(JSON.parse(message) as Answer)
     })
-    const { targetInfos } = (await chromium.#call('Target.getTargets')) as {
-      targetInfos: { type: string; targetId: string }[]
-    }
+    const { targetInfos } = await chromium.#call('Target.getTargets') as { targetInfos: { type: string; targetId: string }[] }
     const targetId = targetInfos.find(({ type }) => type === 'page')?.targetId
-    chromium.#session = (await chromium.#call('Target.attachToTarget', { targetId, flatten: true }))[
-      'sessionId'
-    ] as string
+    chromium.#session = (await chromium.#call('Target.attachToTarget', { targetId, flatten: true }))['sessionId'] as string
     for (const domain of ['Page', 'Runtime', 'Network', 'Log']) await chromium.#call(`${domain}.enable`)
     return chromium
   }
@@ -85,11 +65,7 @@ export class Chromium implements AsyncDisposable {
   }
 
   async evaluate<Value>(expression: string): Promise<Value> {
-    const { result, exceptionDetails } = (await this.#call('Runtime.evaluate', {
-      expression,
-      awaitPromise: true,
-      returnByValue: true,
-    })) as { result: { value: Value }; exceptionDetails?: object }
+    const { result, exceptionDetails } = await this.#call('Runtime.evaluate', { expression, awaitPromise: true, returnByValue: true }) as { result: { value: Value }; exceptionDetails?: object }
     if (exceptionDetails !== undefined) throw new Error(`${expression} threw ${JSON.stringify(exceptionDetails)}`)
     return result.value
   }
@@ -105,8 +81,7 @@ export class Chromium implements AsyncDisposable {
   }
 
   async click(x: number, y: number): Promise<void> {
-    for (const type of ['mouseMoved', 'mousePressed', 'mouseReleased'])
-      await this.#call('Input.dispatchMouseEvent', { type, x, y, button: 'left', clickCount: 1 })
+    for (const type of ['mouseMoved', 'mousePressed', 'mouseReleased']) await this.#call('Input.dispatchMouseEvent', { type, x, y, button: 'left', clickCount: 1 })
   }
 
   /** Clicks an element with the mouse, after scrolling no more than that needs. */
@@ -140,8 +115,7 @@ export class Chromium implements AsyncDisposable {
   }
 
   #throwErrors(): void {
-    if (this.#errors.length > 0)
-      throw new Error(`The page's console has errors: ${JSON.stringify(this.#errors.splice(0))}`)
+    if (this.#errors.length > 0) throw new Error(`The page's console has errors: ${JSON.stringify(this.#errors.splice(0))}`)
   }
 
   async #call(method: string, params: object = {}): Promise<Readonly<Record<string, unknown>>> {
@@ -153,17 +127,14 @@ export class Chromium implements AsyncDisposable {
   #send(method: string, params: object = {}): Promise<Readonly<Record<string, unknown>>> {
     const id = ++this.#calls
     const answer = new Promise<Readonly<Record<string, unknown>>>((resolve) => this.#waiting.set(id, resolve))
-    void (this.#process.stdio[3] as Writable).write(
-      `${JSON.stringify({ id, method, params, sessionId: this.#session })}\0`,
-    )
+    void (this.#process.stdio[3] as Writable).write(`${JSON.stringify({ id, method, params, sessionId: this.#session })}\0`)
     return Promise.race([answer, this.#ended.then(() => Promise.reject(new Error('chromium has ended')))])
   }
 
   #take({ id, method, params, result = {} }: Answer): void {
     if (id !== undefined) this.#waiting.get(id)?.(result)
     if (method === 'Runtime.exceptionThrown') this.#errors.push(params?.exceptionDetails)
-    if (method === 'Runtime.consoleAPICalled' && (params?.type === 'error' || params?.type === 'assert'))
-      this.#errors.push(params)
+    if (method === 'Runtime.consoleAPICalled' && (params?.type === 'error' || params?.type === 'assert')) this.#errors.push(params)
     if (method === 'Log.entryAdded' && params?.entry?.level === 'error') this.#errors.push(params.entry)
     if (method === 'Network.requestWillBeSent') this.requests.push(params?.request?.url ?? '')
   }

@@ -54,10 +54,7 @@ describe('The report of a run', () => {
 
   it('of a scenario holds the scenario, and says when all agreed', async () => {
     let played: Simulation | undefined
-    await play(
-      { seed: 1, members: 3, steps: [{ atMs: 1000, do: 'crash', host: 'm2' }] },
-      { onSimulation: (sim) => void (played = sim) },
-    )
+    await play({ seed: 1, members: 3, steps: [{ atMs: 1000, do: 'crash', host: 'm2' }] }, { onSimulation: (sim) => void (played = sim) })
     const html = reportHtml((played as Simulation).history)
     expect(html).toMatch(/All agree \d+\.\d s after the last fault\./)
     expect(html).toContain('npx rollcall-sim run --scenario rollcall-seed-1.json')
@@ -65,31 +62,22 @@ describe('The report of a run', () => {
 
   it('has a row for each service that said something, with its words', async () => {
     await using sim = new Simulation({
-      seed: 1,
-      members: 3,
+      seed: 1, members: 3,
       service: (host) => void host.cluster.on('leave', ({ name }) => host.log(`<${name}> is gone`)),
     })
     await sim.run(1000)
     sim.crash('m2')
     await sim.run(10_000)
-    expect(sim.history.words.map(({ host, words }) => `${host} ${words}`).sort()).toEqual([
-      '0 <m2> is gone',
-      '1 <m2> is gone',
-    ])
+    expect(sim.history.words.map(({ host, words }) => `${host} ${words}`).sort()).toEqual(['0 <m2> is gone', '1 <m2> is gone'])
     expect(reportHtml(sim.history).match(/>&#60;m2&#62; is gone</g)?.length).toBe(6)
     sim.always('fails', () => false)
     await expect(sim.run(1)).rejects.toThrow(/m\d: says <m2> is gone/)
   })
 
   it('has room for what comes after a start of many members, who hear of all others in one moment', () => {
-    const scheduler = { nowMs: 0, doing: { cause: () => ({ by: 'start' }) } } as unknown as ConstructorParameters<
-      typeof History
-    >[1] & { nowMs: number }
+    const scheduler = { nowMs: 0, doing: { cause: () => ({ by: 'start' }) } } as unknown as ConstructorParameters<typeof History>[1] & { nowMs: number }
     const history = new History(1, scheduler, new RunRecord())
-    const machines = Array.from(
-      { length: 1000 },
-      (_, number) => ({ number, name: `m${number}`, address: `10.0.0.${number}` }) as Machine,
-    )
+    const machines = Array.from({ length: 1000 }, (_, number) => ({ number, name: `m${number}`, address: `10.0.0.${number}` }) as Machine)
     const members = machines.map(({ address: host }) => ({ host }) as Member)
     for (const machine of machines) history.started(machine, 'default', false)
     for (const machine of machines) for (const member of members) history.saw(machine, 'join', member, undefined)
@@ -112,14 +100,8 @@ describe('The picture of a run', () => {
   it('puts observers that were parted into panels of their own, and knows who was right', async () => {
     await using sim = await divided()
     const picture = pictureOf(sim.history)
-    expect(picture.panels).toEqual([
-      [0, 1],
-      [2, 3, 4, 5],
-    ])
-    expect(picture.bands.map(({ label, fromMs, toMs }) => [label, fromMs, toMs])).toEqual([
-      ['m5 crashed', 5000, 50_000],
-      ['split m0 and m1 | m2 to m5', 10_000, 40_000],
-    ])
+    expect(picture.panels).toEqual([[0, 1], [2, 3, 4, 5]])
+    expect(picture.bands.map(({ label, fromMs, toMs }) => [label, fromMs, toMs])).toEqual([['m5 crashed', 5000, 50_000], ['split m0 and m1 | m2 to m5', 10_000, 40_000]])
     const { seen, right } = sampled(picture, picture.panels, 50)
     // At the end of each second: those two still list the others when the partition begins, and have given them up before it ends.
     expect([seen[0]?.[2]?.alive[10], seen[0]?.[2]?.alive[38], seen[0]?.[1]?.alive[38]]).toEqual([1, 0, 1])
@@ -130,14 +112,7 @@ describe('The picture of a run', () => {
 
 it('What a link does is told in a label that fits, however much that is', async () => {
   await using sim = new Simulation({ seed: 1, members: 3 })
-  sim.network({
-    latencyMs: 1,
-    loss: 0.1,
-    duplication: 0.1,
-    spikes: { chance: 0.1, ms: 50 },
-    bytesPerSecond: 50_000,
-    queueBytes: 24_000,
-  })
+  sim.network({ latencyMs: 1, loss: 0.1, duplication: 0.1, spikes: { chance: 0.1, ms: 50 }, bytesPerSecond: 50_000, queueBytes: 24_000 })
   await sim.run(1000)
   expect(pictureOf(sim.history).bands.map(({ label }) => label)).toEqual(['every link takes 1 ms, loses 10 % …'])
 })
@@ -156,7 +131,7 @@ it('A member that is alone has a row, which shows when its process runs', async 
   await sim.run(5000)
   expect(sim.chart()).toMatch(/^m0 +█+·+$/m)
   const picture = pictureOf(sim.history)
-  expect([...(sampled(picture, picture.panels, 4).seen[0]?.[0]?.alive ?? [])]).toEqual([1, 0, 0, 0])
+  expect([...sampled(picture, picture.panels, 4).seen[0]?.[0]?.alive ?? []]).toEqual([1, 0, 0, 0])
 })
 
 describe('The chart of a run', () => {
@@ -164,18 +139,8 @@ describe('The chart of a run', () => {
     await using sim = await divided()
     const lines = sim.chart(60).split('\n')
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(60)
-    expect(lines.slice(1, 3).map((line) => line.replaceAll('─', '').trim())).toEqual([
-      '├ m5 crashed',
-      '├ split 2 | 4 ┤',
-    ])
-    expect(lines.filter((line) => /^m\d /.test(line)).map((line) => line.slice(0, 2))).toEqual([
-      'm0',
-      'm1',
-      'm2',
-      'm3',
-      'm4',
-      'm5',
-    ])
+    expect(lines.slice(1, 3).map((line) => line.replaceAll('─', '').trim())).toEqual(['├ m5 crashed', '├ split 2 | 4 ┤'])
+    expect(lines.filter((line) => /^m\d /.test(line)).map((line) => line.slice(0, 2))).toEqual(['m0', 'm1', 'm2', 'm3', 'm4', 'm5'])
     expect(lines.find((line) => line.startsWith('m5'))).toMatch(/^m5 +█+\?+·+$/)
     expect(lines.find((line) => line.startsWith('m0'))).toMatch(/^m0 +█+\?+▄+█+$/)
   })

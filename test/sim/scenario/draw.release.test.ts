@@ -14,11 +14,9 @@ const DRAWN: readonly Scenario[] = Array.from({ length: 300 }, (_, seed) => draw
 
 const isHeavy = (scenario: Scenario): boolean => scenario.warm === true
 
-const hasLateReplies = ({ network, steps }: Scenario): boolean =>
-  network === undefined && steps.some((step) => step.do === 'leave')
+const hasLateReplies = ({ network, steps }: Scenario): boolean => network === undefined && steps.some((step) => step.do === 'leave')
 
-const hasBrokenLinks = (scenario: Scenario): boolean =>
-  scenario.network === undefined && !isHeavy(scenario) && !hasLateReplies(scenario)
+const hasBrokenLinks = (scenario: Scenario): boolean => scenario.network === undefined && !isHeavy(scenario) && !hasLateReplies(scenario)
 
 /** Enough to see how often something is drawn. */
 const SEEDS = Array.from({ length: 300 }, (_, seed) => seed)
@@ -48,24 +46,17 @@ describe('A drawn scenario', () => {
     expect(Math.min(...sizes)).toBe(3)
     expect(Math.max(...sizes)).toBeGreaterThan(32)
     expect(sizes.filter((size) => size <= 8).length).toBeGreaterThan(DRAWN.length / 2)
-    expect(Math.max(...DRAWN.filter(({ settings }) => settings?.profile === 'lan').map(endMs))).toBeLessThanOrEqual(
-      120_000,
-    )
+    expect(Math.max(...DRAWN.filter(({ settings }) => settings?.profile === 'lan').map(endMs))).toBeLessThanOrEqual(120_000)
     expect(new Set(DRAWN.map(({ settings }) => settings?.profile))).toEqual(new Set(['lan', 'wan', 'local', 'fast']))
     // Faults of disks are drawn for those who name them.
-    expect(STEP_KINDS.filter((kind) => !DRAWN.some((scenario) => doing(kind, scenario).length > 0))).toEqual([
-      'full-disk',
-      'slow-disk',
-    ])
+    expect(STEP_KINDS.filter((kind) => !DRAWN.some((scenario) => doing(kind, scenario).length > 0))).toEqual(['full-disk', 'slow-disk'])
   })
 
   it('is one of heavy load for a few seeds, with up to 50 peers and no other fault', () => {
     const heavy = DRAWN.filter(isHeavy)
     expect(heavy.length).toBeLessThan(DRAWN.length / 20)
     expect(Math.max(...heavy.map(({ members }) => members))).toBeGreaterThan(40)
-    expect(new Set(heavy.map(({ steps }) => steps.map((step) => step.do).join()))).toEqual(
-      new Set(['network,publish', 'block-service,publish']),
-    )
+    expect(new Set(heavy.map(({ steps }) => steps.map((step) => step.do).join()))).toEqual(new Set(['network,publish', 'block-service,publish']))
   })
 
   it('has lasting broken links for some seeds, and presence, leases and suspends among other faults too', () => {
@@ -80,16 +71,7 @@ describe('A drawn scenario', () => {
   it('has for some seeds a responder that leaves while its caller is paused or unreachable', () => {
     const late = DRAWN.filter(hasLateReplies)
     expect(late.length).toBeGreaterThan(DRAWN.length / 50)
-    expect(
-      new Set(
-        late.map(({ steps }) =>
-          steps
-            .map((step) => step.do)
-            .slice(0, 3)
-            .join(),
-        ),
-      ),
-    ).toEqual(new Set(['ask,pause,leave', 'ask,cut,leave']))
+    expect(new Set(late.map(({ steps }) => steps.map((step) => step.do).slice(0, 3).join()))).toEqual(new Set(['ask,pause,leave', 'ask,cut,leave']))
     for (const { seed, steps } of late) {
       expect(steps[0]).toMatchObject({ to: steps[2].host })
       expect(doing('ask', drawScenario(seed, { calls: [] }))).toEqual([])
@@ -109,9 +91,7 @@ describe('A drawn scenario', () => {
   })
 
   it('without one kind of fault has the others where they were', () => {
-    for (const scenario of DRAWN.filter(
-      (one) => doing('crash', one).length > 0 && doing('partition', one).length > 0,
-    )) {
+    for (const scenario of DRAWN.filter((one) => doing('crash', one).length > 0 && doing('partition', one).length > 0)) {
       const calm = drawScenario(scenario.seed, { faults: FAULT_KINDS.filter((kind) => kind !== 'crash') })
       expect(doing('crash', calm)).toEqual([])
       for (const kind of ['partition', 'pause', 'block', 'leap', 'network', 'vanish', 'metadata'] as const) {
@@ -136,45 +116,18 @@ describe('A drawn scenario', () => {
 
   it('stays within what is asked for', () => {
     for (let seed = 0; seed < 50; seed++) {
-      const { members, settings, steps } = drawScenario(seed, {
-        membersAtLeast: 4,
-        membersAtMost: 5,
-        profiles: ['wan'],
-        lengthAtMostMs: 10_000,
-        faults: ['pause'],
-      })
+      const { members, settings, steps } = drawScenario(seed, { membersAtLeast: 4, membersAtMost: 5, profiles: ['wan'], lengthAtMostMs: 10_000, faults: ['pause'] })
       expect([4, 5]).toContain(members)
       expect(settings?.profile).toBe('wan')
-      expect(
-        steps.filter(
-          (step) =>
-            ![
-              'pause',
-              'leave',
-              'restart',
-              'add',
-              'metadata',
-              'broadcast',
-              'broadcasts',
-              'send',
-              'ask',
-              'publish',
-              'call',
-            ].includes(step.do),
-        ),
-      ).toEqual([])
+      expect(steps.filter((step) => !['pause', 'leave', 'restart', 'add', 'metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish', 'call'].includes(step.do))).toEqual([])
       expect(steps.filter(({ atMs }) => atMs > 10_000)).toEqual([])
     }
-    expect(() => drawScenario(1, { membersAtLeast: 5, membersAtMost: 4 })).toThrow(
-      /membersAtLeast must not exceed membersAtMost.* 5 and 4/,
-    )
+    expect(() => drawScenario(1, { membersAtLeast: 5, membersAtMost: 4 })).toThrow(/membersAtLeast must not exceed membersAtMost.* 5 and 4/)
   })
 
   it('has whatever can happen among two, or to one, which stays alone', async () => {
     for (let seed = 0; seed < 100; seed++) {
-      const [one, two] = [1, 2].map((members) =>
-        drawScenario(seed, { membersAtLeast: members, membersAtMost: members }),
-      ) as [Scenario, Scenario]
+      const [one, two] = [1, 2].map((members) => drawScenario(seed, { membersAtLeast: members, membersAtMost: members })) as [Scenario, Scenario]
       expect([one, two].map(scenarioProblems)).toEqual([[], []])
       expect([hostsOf(one).length, two.members]).toEqual([1, 2])
       if (seed < 20) expect((await play(one)).outcome).toEqual({ ok: true })
@@ -182,27 +135,19 @@ describe('A drawn scenario', () => {
   })
 
   it('leaves to a service what members say and what metadata they have', () => {
-    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, mtu: _mtu, ...world } of DRAWN.slice(
-      0,
-      50,
-    ).filter((one) => one.network !== undefined)) {
+    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, mtu: _mtu, ...world } of DRAWN.slice(0, 50).filter((one) => one.network !== undefined)) {
       const { seed } = world
       const { steps, ...drawn } = drawScenario(seed, { calls: [] })
       expect(steps.filter((step) => step.do === 'metadata' || step.do === 'broadcast' || 'bytes' in step)).toEqual([])
       expect(drawn).toEqual(world)
-      expect([drawScenario(seed, { moments: [] }), worldOf({ service: './shop.js' }, { seed })]).toEqual([
-        { ...drawn, steps },
-        { ...drawn, steps },
-      ])
+      expect([drawScenario(seed, { moments: [] }), worldOf({ service: './shop.js' }, { seed })]).toEqual([{ ...drawn, steps }, { ...drawn, steps }])
     }
   })
 
   it('has for a service few steps at the very end, where nothing would follow from them, and many for members alone', () => {
     const lengthAtMostMs = 8000
     const atTheEnd = (constraints: DrawConstraints): number => {
-      const steps = SEEDS.flatMap(
-        (seed) => drawScenario(seed, { membersAtMost: 4, profiles: ['local'], lengthAtMostMs, ...constraints }).steps,
-      )
+      const steps = SEEDS.flatMap((seed) => drawScenario(seed, { membersAtMost: 4, profiles: ['local'], lengthAtMostMs, ...constraints }).steps)
       return steps.filter(({ atMs }) => atMs === lengthAtMostMs).length / steps.length
     }
     expect(atTheEnd({ calls: ['a'], moments: ['write'] })).toBeLessThan(0.02)
@@ -216,13 +161,11 @@ describe('A drawn scenario', () => {
   ])('has each size between the bounds about as often as the others %s', (_, constraints, sizes) => {
     const drawn = SEEDS.map((seed) => drawScenario(seed, constraints).members)
     expect(new Set(drawn)).toEqual(new Set(sizes))
-    for (const size of sizes)
-      expect(drawn.filter((one) => one === size).length).toBeGreaterThan(drawn.length / sizes.length / 2)
+    for (const size of sizes) expect(drawn.filter((one) => one === size).length).toBeGreaterThan(drawn.length / sizes.length / 2)
   })
 
   it('has a kind of fault in about half of the worlds, but the only one that is named for a service in all where it is drawn', () => {
-    const share = (constraints: DrawConstraints): number =>
-      SEEDS.filter((seed) => doing('pause', drawScenario(seed, constraints)).length > 0).length / SEEDS.length
+    const share = (constraints: DrawConstraints): number => SEEDS.filter((seed) => doing('pause', drawScenario(seed, constraints)).length > 0).length / SEEDS.length
     expect(share({ faults: ['pause'] })).toBeLessThan(0.5)
     expect(share({ faults: ['pause', 'crash'], calls: [] })).toBeLessThan(0.5)
     expect(share({ faults: ['pause'], calls: [] })).toBeGreaterThan(0.6)
@@ -243,9 +186,7 @@ describe('A drawn scenario', () => {
     [1, null, 'it must be'],
   ] as const)('is refused for the seed %j and the constraints %j', (seed, constraints, said) => {
     const draw = drawScenario as (seed: unknown, constraints: unknown) => Scenario
-    expect(() => draw(seed, constraints)).toThrow(
-      expect.objectContaining({ code: 'SIMULATION_OPTIONS', message: expect.stringContaining(said) }),
-    )
+    expect(() => draw(seed, constraints)).toThrow(expect.objectContaining({ code: 'SIMULATION_OPTIONS', message: expect.stringContaining(said) }))
   })
 
   it('is never drawn from nothing, which would take for ever', () => {

@@ -45,10 +45,7 @@ async function stores(): Promise<Simulation<Store>> {
   return sim
 }
 
-const OUTSIDE = {
-  code: 'SIMULATION_OUTSIDE',
-  message: expect.stringContaining('m0 used real random numbers') as string,
-}
+const OUTSIDE = { code: 'SIMULATION_OUTSIDE', message: expect.stringContaining('m0 used real random numbers') as string }
 
 describe('A call on a host', () => {
   it('fails for a real timer, which no longer keeps the process alive then', async () => {
@@ -65,43 +62,29 @@ describe('A call on a host', () => {
     expect([sim.now, sim.service('m1').get('k')]).toEqual([1010, 1])
     expect(await sim.call('m1', (store) => store.get('k'))).toBe(1)
     await expect(sim.call('m0', () => Promise.reject(new Error('no')))).rejects.toThrow('no')
-    await expect(
-      sim.call('m0', () => {
-        throw new Error('not at all')
-      }),
-    ).rejects.toThrow('not at all')
+    await expect(sim.call('m0', () => {
+      throw new Error('not at all')
+    })).rejects.toThrow('not at all')
     await sim.run(1000)
   })
 
   it('fails the run where it uses what no seed repeats, at once or behind an await', async () => {
     await expect((await stores()).call('m0', () => Math.random())).rejects.toMatchObject(OUTSIDE)
-    await expect(
-      (await stores()).call('m0', async (store) => {
-        await store.put('k', 1)
-        return Math.random()
-      }),
-    ).rejects.toMatchObject(OUTSIDE)
+    await expect((await stores()).call('m0', async (store) => {
+      await store.put('k', 1)
+      return Math.random()
+    })).rejects.toMatchObject(OUTSIDE)
   })
 
   it('ends with the process, and is not waited for without end', async () => {
     const sim = await stores()
     sim.at(1500, () => sim.crash('m0'))
-    await expect(sim.call('m0', () => new Promise(() => {}))).rejects.toMatchObject({
-      code: 'SIMULATION_STATE',
-      message: 'the process of m0 has ended before the call had settled',
-    })
+    await expect(sim.call('m0', () => new Promise(() => {}))).rejects.toMatchObject({ code: 'SIMULATION_STATE', message: 'the process of m0 has ended before the call had settled' })
     expect(sim.now).toBe(1500)
-    await expect(sim.call('m0', () => 1)).rejects.toMatchObject({
-      code: 'SIMULATION_STATE',
-      message: expect.stringContaining('there is no service of m0') as string,
-    })
-    await expect(sim.call('m1', () => new Promise(() => {}), { withinMs: 100 })).rejects.toMatchObject({
-      code: 'SIMULATION_NOT_REACHED',
-    })
+    await expect(sim.call('m0', () => 1)).rejects.toMatchObject({ code: 'SIMULATION_STATE', message: expect.stringContaining('there is no service of m0') as string })
+    await expect(sim.call('m1', () => new Promise(() => {}), { withinMs: 100 })).rejects.toMatchObject({ code: 'SIMULATION_NOT_REACHED' })
     expect(sim.now).toBe(1600)
-    await expect(sim.call('m1', () => 1, { within: 100 } as object)).rejects.toThrow(
-      'within is not an option, did you mean withinMs?',
-    )
+    await expect(sim.call('m1', () => 1, { within: 100 } as object)).rejects.toThrow('within is not an option, did you mean withinMs?')
   })
 
   it('can be made in a handler too, where time passes already', async () => {
@@ -129,25 +112,14 @@ describe('A service, as the test has it', () => {
     const sim = await stores()
     await sim.settle(sim.service('m0').put('k', 1), { withinMs: 100 })
     const store = sim.service('m1')
-    expect([
-      store.size,
-      store instanceof Store,
-      store === sim.service('m1'),
-      store.get === sim.service('m1').get,
-    ]).toEqual([1, true, true, true])
+    expect([store.size, store instanceof Store, store === sim.service('m1'), store.get === sim.service('m1').get]).toEqual([1, true, true, true])
     const made = { count: 0, list: [1], add: (by: number) => (made.count += by) }
     const plain = new Simulation({ seed: 1, members: 1, service: () => made })
     await plain.run(0)
     const seen = plain.service('m0')
     seen.count = 5
     const { add } = seen
-    expect([add(2), made.count, seen.list === made.list, 'add' in seen, 'sub' in seen]).toEqual([
-      7,
-      7,
-      true,
-      true,
-      false,
-    ])
+    expect([add(2), made.count, seen.list === made.list, 'add' in seen, 'sub' in seen]).toEqual([7, 7, true, true, false])
     expect({ ...seen, add: 0 }).toEqual({ count: 7, list: [1], add: 0 })
     const frozen = new Simulation({ seed: 1, members: 1, service: () => Object.freeze({ stamp: () => Math.random() }) })
     await frozen.run(0)

@@ -17,9 +17,7 @@ describe('a service that retries at once without end', () => {
   ] as const)('%s', LIMIT, (_, words, end) => {
     const { stderr, ...ended } = spawnSync(process.execPath, [PROGRAM, ...words], { encoding: 'utf8' })
     expect(ended).toMatchObject(end)
-    expect(stderr).toMatch(
-      /^SIMULATION_STUCK: b is in an endless loop: 1000001 promises while no virtual time passed\nSeed 42, at 10\.000 ms\./,
-    )
+    expect(stderr).toMatch(/^SIMULATION_STUCK: b is in an endless loop: 1000001 promises while no virtual time passed\nSeed 42, at 10\.000 ms\./)
     expect(stderr).toContain('endless.js')
   })
 })

@@ -12,11 +12,7 @@ const boom = (): never => {
 
 /** Members a and b, the service of a as given. */
 function simulation(service: (host: Host) => unknown): Simulation<unknown> {
-  return new Simulation<unknown>({
-    seed: 42,
-    members: ['a', 'b'],
-    service: (host) => (host.name === 'a' ? service(host) : undefined),
-  })
+  return new Simulation<unknown>({ seed: 42, members: ['a', 'b'], service: (host) => (host.name === 'a' ? service(host) : undefined) })
 }
 
 describe('a run fails, with seed, time, host and cause, on what a service throws', () => {
@@ -25,16 +21,11 @@ describe('a run fails, with seed, time, host and cause, on what a service throws
     ['in an interval', 20, () => setInterval(() => void (performance.now() > 15 && boom()), 10)],
     ['behind an await in a timer', 15, () => setTimeout(() => sleep(5).then(boom), 10)],
     ['in a promise that nobody waits for', 10, () => void sleep(10).then(boom)],
-    [
-      'in such a one behind many awaits',
-      10,
-      () =>
-        void (async () => {
-          await sleep(10)
-          for (let step = 0; step < 10; step++) await Promise.resolve()
-          boom()
-        })(),
-    ],
+    ['in such a one behind many awaits', 10, () => void (async () => {
+      await sleep(10)
+      for (let step = 0; step < 10; step++) await Promise.resolve()
+      boom()
+    })()],
     ['in a microtask', 10, () => setTimeout(() => queueMicrotask(boom), 10)],
     ['in a microtask behind an await', 15, () => setTimeout(() => sleep(5).then(() => queueMicrotask(boom)), 10)],
     ['in a tick of the loop', 10, () => setTimeout(() => process.nextTick(boom), 10)],
@@ -53,14 +44,10 @@ describe('a run fails, with seed, time, host and cause, on what a service throws
     ['behind an await there', ({ cluster }) => cluster.on('message', () => sleep(5).then(boom))],
   ])('%s', async (_, service) => {
     const sim = new Simulation<unknown>({
-      seed: 42,
-      members: ['a', 'b'],
+      seed: 42, members: ['a', 'b'],
       service: (host) => (host.name === 'a' ? service(host) : setTimeout(() => host.cluster.send('a', null), 500)),
     })
-    await expect(sim.run(1_000)).rejects.toMatchObject({
-      code: 'SIMULATION_UNCAUGHT',
-      message: expect.stringContaining('uncaught in a: boom'),
-    })
+    await expect(sim.run(1_000)).rejects.toMatchObject({ code: 'SIMULATION_UNCAUGHT', message: expect.stringContaining('uncaught in a: boom') })
   })
 
   it.each<readonly [when: string, service: (host: Host) => unknown]>([
@@ -69,10 +56,7 @@ describe('a run fails, with seed, time, host and cause, on what a service throws
     ['after a while', () => sleep(50).then(boom)],
   ])('in its factory, %s', async (_, service) => {
     const sim = simulation(service)
-    const failure = {
-      code: 'SIMULATION_START',
-      message: expect.stringContaining('the service of a could not start: boom'),
-    }
+    const failure = { code: 'SIMULATION_START', message: expect.stringContaining('the service of a could not start: boom') }
     await expect(sim.run(1_000)).rejects.toMatchObject(failure)
     expect(() => sim.service('a')).toThrow(expect.objectContaining({ code: 'SIMULATION_STATE' }))
   })
@@ -133,9 +117,7 @@ describe('what a service throws', () => {
       for (const [index, sim] of sims.entries()) {
         await expect(sim.run(1_000)).rejects.toMatchObject({
           code: 'SIMULATION_UNCAUGHT',
-          message: expect.stringMatching(
-            new RegExp(`^uncaught on an unknown host: ${causes[index]}\nSeed 42, at 1[05]\.000 ms`),
-          ),
+          message: expect.stringMatching(new RegExp(`^uncaught on an unknown host: ${causes[index]}\nSeed 42, at 1[05]\.000 ms`)),
           cause: new Error(causes[index]),
         })
       }
@@ -152,8 +134,7 @@ describe('what a service throws', () => {
     sims[0]?.at(10, reject)
     const ends = await Promise.allSettled(sims.map((sim) => sim.run(60_000)))
     expect(ends.map((end) => end.status === 'rejected' && (end.reason as Error).message.split('\n')[0])).toEqual([
-      'uncaught on an unknown host: boom',
-      'uncaught on an unknown host: boom',
+      'uncaught on an unknown host: boom', 'uncaught on an unknown host: boom',
     ])
   })
 

@@ -7,14 +7,9 @@ import { type Host, Simulation } from '../../../sim/index.ts'
 function talking(): { readonly sim: Simulation<Host>; readonly heard: string[] } {
   const heard: string[] = []
   const sim = new Simulation<Host>({
-    seed: 3,
-    members: ['a', 'b', 'c'],
-    warm: true,
-    network: { latencyMs: 2 },
+    seed: 3, members: ['a', 'b', 'c'], warm: true, network: { latencyMs: 2 },
     service: (host) => {
-      host.cluster.on('message', ({ from, data }) =>
-        heard.push(`${host.name} hears ${JSON.stringify(data)} from ${from.name}`),
-      )
+      host.cluster.on('message', ({ from, data }) => heard.push(`${host.name} hears ${JSON.stringify(data)} from ${from.name}`))
       return host
     },
   })
@@ -63,11 +58,9 @@ describe('What a service says', () => {
     const request = new AsyncLocalStorage<string>()
     const held = new Set<string>()
     const sim = new Simulation<Host>({
-      seed: 3,
-      members: 2,
+      seed: 3, members: 2,
       service: async (host) => {
-        for (const event of ['join', 'message', 'suspect', 'leave'] as const)
-          host.cluster.on(event, () => void held.add(`${event}: ${request.getStore()}`))
+        for (const event of ['join', 'message', 'suspect', 'leave'] as const) host.cluster.on(event, () => void held.add(`${event}: ${request.getStore()}`))
         await request.run('the start', () => host.cluster.start())
         return host
       },
@@ -88,16 +81,9 @@ describe('What a service says', () => {
       const { sim, heard } = talking()
       await sim.run(100)
       sim.network({ loss: 0.5 })
-      for (let times = 0; times < 10; times++)
-        await sim.call('a', ({ cluster }) => cluster.broadcast(`${text} ${times}`))
+      for (let times = 0; times < 10; times++) await sim.call('a', ({ cluster }) => cluster.broadcast(`${text} ${times}`))
       await sim.run(30_000)
-      expect(new Set(heard)).toEqual(
-        new Set(
-          ['b', 'c'].flatMap((name) =>
-            Array.from({ length: 10 }, (_, times) => `${name} hears "${text} ${times}" from a`),
-          ),
-        ),
-      )
+      expect(new Set(heard)).toEqual(new Set(['b', 'c'].flatMap((name) => Array.from({ length: 10 }, (_, times) => `${name} hears "${text} ${times}" from a`))))
       expect(heard).toHaveLength(20)
       hashes.add(sim.traceHash)
     }

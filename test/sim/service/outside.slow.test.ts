@@ -1,17 +1,6 @@
 /** What a simulated service must not use is the real thing: so these tests stand with those of real sockets. */
 import { exec } from 'node:child_process'
-import nodeCrypto, {
-  generateKeyPairSync,
-  generateKeySync,
-  hkdfSync,
-  pbkdf2,
-  randomBytes,
-  randomInt,
-  randomUUID,
-  sign,
-  verify,
-  webcrypto,
-} from 'node:crypto'
+import nodeCrypto, { generateKeyPairSync, generateKeySync, hkdfSync, pbkdf2, randomBytes, randomInt, randomUUID, sign, verify, webcrypto } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns'
 import { readFile } from 'node:fs'
@@ -28,10 +17,7 @@ async function endOf(deed: Deed): Promise<unknown> {
   await using sim = new Simulation({ seed: 7, members: ['a', 'b'], service: (host) => () => deed(host) })
   sim.at(10, () => void sim.service('a')())
   sim.at(20, () => void sim.cluster('b').setMetadata('changed'))
-  return await sim.run(1_000).then(
-    () => 'not noticed',
-    (error: unknown) => error,
-  )
+  return await sim.run(1_000).then(() => 'not noticed', (error: unknown) => error)
 }
 
 // Node draws many at once and keeps them: what the service gets has been drawn before.
@@ -48,13 +34,7 @@ const OUTSIDE: readonly (readonly [what: string, deed: Deed])[] = [
   ['a real timer', () => clearImmediate(setImmediate(() => {}))],
   ['a real timer', () => AbortSignal.timeout(5)],
   ['a real UDP socket', () => createSocket('udp4').close()],
-  [
-    'a real TCP socket',
-    () =>
-      connect(9, '127.0.0.1')
-        .on('error', () => {})
-        .destroy(),
-  ],
+  ['a real TCP socket', () => connect(9, '127.0.0.1').on('error', () => {}).destroy()],
   ['real DNS', () => lookup('localhost', () => {})],
   ['a real file', () => readFile('package.json', () => {})],
   ['a real file', () => void readFilePromise('package.json')],
@@ -86,23 +66,17 @@ describe('A run with a service', () => {
   it.each(OUTSIDE)('fails where the service uses %s: %s', async (what, deed) => {
     const error = await endOf(deed)
     expect(error).toBeInstanceOf(SimulationError)
-    expect(error).toMatchObject({
-      code: 'SIMULATION_OUTSIDE',
-      message: expect.stringMatching(`a used ${what}, .*'rollcall/sim/node'`),
-    })
+    expect(error).toMatchObject({ code: 'SIMULATION_OUTSIDE', message: expect.stringMatching(`a used ${what}, .*'rollcall/sim/node'`) })
     expect(String(error)).toMatch(/Seed 7, at 10\.000 ms/)
     expect((error as SimulationError).cause).toMatchObject({ stack: expect.stringContaining('outside.slow.test.ts') })
   })
 
   it.each<readonly [how: string, deed: Deed]>([
-    [
-      'behind awaits',
-      async ({ cluster }) => {
-        await new Promise((resolve) => cluster.once('update', resolve))
-        await Promise.resolve()
-        clearTimeout(setTimeout(() => {}, 5))
-      },
-    ],
+    ['behind awaits', async ({ cluster }) => {
+      await new Promise((resolve) => cluster.once('update', resolve))
+      await Promise.resolve()
+      clearTimeout(setTimeout(() => {}, 5))
+    }],
     ['in a handler of its cluster', (host) => host.cluster.on('update', () => clearTimeout(setTimeout(() => {}, 5)))],
     ['in a microtask', () => queueMicrotask(() => clearTimeout(setTimeout(() => {}, 5)))],
   ])('notices it %s too', async (_, deed) => {
@@ -110,40 +84,23 @@ describe('A run with a service', () => {
   })
 
   it('lets pass what is over at once, and what only prints', async () => {
-    expect(
-      await endOf(() => {
-        hkdfSync('sha256', 'key', 'salt', 'info', 16)
-        deflateSync('text')
-        expect(zlib.gunzipSync(zlib.gzipSync('text')).toString()).toBe('text')
-        expect(zlib.brotliDecompressSync(zlib.brotliCompressSync('text')).toString()).toBe('text')
-        nodeCrypto.scryptSync('key', 'salt', 16, { N: 2 })
-        expect([
-          verify(null, TEXT, PUBLIC, sign(null, TEXT, PRIVATE)),
-          nodeCrypto.verify(null, TEXT, PUBLIC, SIGNATURE),
-        ]).toEqual([true, true])
-        structuredClone({ text: 'copied', when: new Date(0) })
-        console.debug('')
-        expect([new Date(0), new Date(1, 1), Date.UTC(1970)]).toEqual([new Date(0), expect.any(Date), 0])
-        process.nextTick(() => {})
-      }),
-    ).toBe('not noticed')
+    expect(await endOf(() => {
+      hkdfSync('sha256', 'key', 'salt', 'info', 16)
+      deflateSync('text')
+      expect(zlib.gunzipSync(zlib.gzipSync('text')).toString()).toBe('text')
+      expect(zlib.brotliDecompressSync(zlib.brotliCompressSync('text')).toString()).toBe('text')
+      nodeCrypto.scryptSync('key', 'salt', 16, { N: 2 })
+      expect([verify(null, TEXT, PUBLIC, sign(null, TEXT, PRIVATE)), nodeCrypto.verify(null, TEXT, PUBLIC, SIGNATURE)]).toEqual([true, true])
+      structuredClone({ text: 'copied', when: new Date(0) })
+      console.debug('')
+      expect([new Date(0), new Date(1, 1), Date.UTC(1970)]).toEqual([new Date(0), expect.any(Date), 0])
+      process.nextTick(() => {})
+    })).toBe('not noticed')
   })
 
   it('leaves clocks and randomness to all others, and as they were afterwards', async () => {
-    const read = (): readonly unknown[] => [
-      Date,
-      Date.now,
-      Math.random,
-      performance.now,
-      process.hrtime,
-      process.hrtime.bigint,
-      randomUUID,
-      randomBytes,
-      nodeCrypto.randomInt,
-      crypto.randomUUID,
-      crypto.getRandomValues,
-      new Date(0).constructor,
-    ]
+    const read = (): readonly unknown[] => [Date, Date.now, Math.random, performance.now, process.hrtime, process.hrtime.bigint, randomUUID, randomBytes, nodeCrypto.randomInt,
+      crypto.randomUUID, crypto.getRandomValues, new Date(0).constructor]
     const before = read()
     const during: unknown[] = []
     await using sim = new Simulation<void>({ seed: 1, members: ['a'], service: () => {} })
@@ -152,23 +109,9 @@ describe('A run with a service', () => {
       during.push(...read())
       const [day, now] = [new Day(), Date.now()]
       expect([day, new Date(), new Date(5)]).toEqual([expect.any(Day), expect.any(Date), new Date(5)])
-      expect([day instanceof Date, day.constructor === Day, new Date().constructor === Date]).toEqual([
-        true,
-        true,
-        true,
-      ])
-      expect([
-        now > 1_500_000_000_000,
-        Math.random() < 1,
-        randomUUID().length,
-        crypto.randomUUID().length,
-        randomBytes(4).length,
-      ]).toEqual([true, true, 36, 36, 4])
-      expect([process.hrtime().length, typeof process.hrtime.bigint(), performance.now() > 0]).toEqual([
-        2,
-        'bigint',
-        true,
-      ])
+      expect([day instanceof Date, day.constructor === Day, new Date().constructor === Date]).toEqual([true, true, true])
+      expect([now > 1_500_000_000_000, Math.random() < 1, randomUUID().length, crypto.randomUUID().length, randomBytes(4).length]).toEqual([true, true, 36, 36, 4])
+      expect([process.hrtime().length, typeof process.hrtime.bigint(), performance.now() > 0]).toEqual([2, 'bigint', true])
     })
     await sim.run(100)
     expect(during.every((each, index) => each !== before[index])).toBe(true)
@@ -195,7 +138,7 @@ describe('A run with a service', () => {
     await sim.run(100)
   })
 
-  it("takes the handlers of the test for no service's, wherever they are called from", async () => {
+  it('takes the handlers of the test for no service\'s, wherever they are called from', async () => {
     await using sim = new Simulation<Host>({
       seed: 1,
       members: ['a', 'b'],

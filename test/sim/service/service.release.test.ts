@@ -22,12 +22,7 @@ describe('the factory of a service', () => {
     expect(told).toEqual([])
     await sim.run(5_000)
     expect(told.slice(0, 3)).toEqual(['m0 idle at 0', 'm1 idle at 0', 'm2 idle at 0'])
-    expect(
-      told
-        .slice(3)
-        .map((line) => line.split(' ')[0])
-        .sort(),
-    ).toEqual(['m0', 'm1', 'm2'])
+    expect(told.slice(3).map((line) => line.split(' ')[0]).sort()).toEqual(['m0', 'm1', 'm2'])
     expect(sim.service('m1')).toBe('M1')
     sim.add('m3')
     await sim.run(0)
@@ -39,9 +34,7 @@ describe('the factory of a service', () => {
     await sim.run(1_000)
     const first = sim.service('m0')
     sim.crash('m0')
-    expect(() => sim.service('m0')).toThrow(
-      expect.objectContaining({ ...STATE, message: 'there is no service of m0: its process has ended' }),
-    )
+    expect(() => sim.service('m0')).toThrow(expect.objectContaining({ ...STATE, message: 'there is no service of m0: its process has ended' }))
     sim.restart('m0')
     expect(() => sim.service('m0')).toThrow(expect.objectContaining(STATE))
     await sim.run(0)
@@ -82,7 +75,7 @@ describe('the factory of a service', () => {
     const heard: string[] = []
     const service = async ({ name, cluster }: Host): Promise<void> => {
       await sleep(100)
-      if (name === 'c') return void (await cluster.start())
+      if (name === 'c') return void await cluster.start()
       cluster.on('join', (member) => heard.push(`${name} hears of ${member.name}`))
     }
     const sim = new Simulation({ seed: 1, members: ['a', 'b', 'c'], service, warm: true })
@@ -93,20 +86,12 @@ describe('the factory of a service', () => {
   })
 
   it('may take longer than a scenario gives its members to agree', async () => {
-    const { outcome, convergedAfterMs } = await play(
-      { seed: 1, members: 2, settings: { profile: 'local' }, steps: [] },
-      { service: () => sleep(100_000) },
-    )
+    const { outcome, convergedAfterMs } = await play({ seed: 1, members: 2, settings: { profile: 'local' }, steps: [] }, { service: () => sleep(100_000) })
     expect([outcome, (convergedAfterMs ?? Infinity) < 1000]).toEqual([{ ok: true }, true])
   })
 
   it('hears that its member leaves or has a name in use while it starts it, and that is no mistake', async () => {
-    const sim = new Simulation({
-      seed: 1,
-      members: 3,
-      service: ({ cluster }) => cluster.start(),
-      options: (name) => (name === 'm3' ? { name: 'm1' } : {}),
-    })
+    const sim = new Simulation({ seed: 1, members: 3, service: ({ cluster }) => cluster.start(), options: (name) => (name === 'm3' ? { name: 'm1' } : {}) })
     await sim.run(1000)
     sim.add('m3')
     await sim.run(5000)
@@ -118,11 +103,7 @@ describe('the factory of a service', () => {
   })
 
   it('has an invariant go through those that are there: given, and of a process that runs', async () => {
-    const sim = new Simulation({
-      seed: 1,
-      members: ['a', 'b'],
-      service: ({ name }) => sleep(name === 'a' ? 50 : 100, name),
-    })
+    const sim = new Simulation({ seed: 1, members: ['a', 'b'], service: ({ name }) => sleep(name === 'a' ? 50 : 100, name) })
     const seen = new Set<string>()
     sim.always('the names of the hosts', () => {
       seen.add([...sim.services.keys()].join(' '))
@@ -140,11 +121,7 @@ describe('the factory of a service', () => {
 describe('the host of a service', () => {
   it('has random numbers of its own, whoever else is there', async () => {
     const draws = new Map<string, number[]>()
-    const service = ({ name }: Host): void =>
-      void draws.set(
-        name,
-        Array.from({ length: 1_000 }, () => Math.random()),
-      )
+    const service = ({ name }: Host): void => void draws.set(name, Array.from({ length: 1_000 }, () => Math.random()))
     await new Simulation({ seed: 1, members: ['a', 'b'], service }).run(0)
     const [a, b] = [draws.get('a') ?? [], draws.get('b') ?? []]
     expect(a.filter((value) => !(value >= 0 && value < 1))).toEqual([])
@@ -174,11 +151,10 @@ describe('waiting for a service', () => {
       else answered(data)
     })
     return {
-      ask: (to) =>
-        new Promise((resolve) => {
-          answered = resolve
-          cluster.send(to, 'ask')
-        }),
+      ask: (to) => new Promise((resolve) => {
+        answered = resolve
+        cluster.send(to, 'ask')
+      }),
     }
   }
 
@@ -191,23 +167,13 @@ describe('waiting for a service', () => {
   })
 
   it('fails in time, with the factories that have not settled, such as one that waits for others before its member starts', async () => {
-    const sim = new Simulation<unknown>({
-      seed: 1,
-      members: ['a', 'b'],
-      service: (host) => (host.name === 'a' ? host.cluster.waitFor('b') : host),
-    })
-    const error: unknown = await sim
-      .settle(new Promise(() => {}), { withinMs: 1_000 })
-      .catch((thrown: unknown) => thrown)
+    const sim = new Simulation<unknown>({ seed: 1, members: ['a', 'b'], service: (host) => (host.name === 'a' ? host.cluster.waitFor('b') : host) })
+    const error: unknown = await sim.settle(new Promise(() => {}), { withinMs: 1_000 }).catch((thrown: unknown) => thrown)
     expect(error).toMatchObject({ code: 'SIMULATION_NOT_REACHED' })
-    expect(String(error)).toContain(
-      '\na: its factory has not settled and waits while nothing is scheduled on its host. Its member starts after that: ',
-    )
+    expect(String(error)).toContain('\na: its factory has not settled and waits while nothing is scheduled on its host. Its member starts after that: ')
     expect(String(error)).toContain('no service has a timer: only a member event or a message could wake one')
     const ticking = new Simulation({ seed: 1, members: ['a'], service: () => setInterval(() => {}, 100) })
-    await expect(ticking.runUntil(() => false, { withinMs: 1_000 })).rejects.toThrow(
-      expect.not.objectContaining({ message: expect.stringContaining('timer') }),
-    )
+    await expect(ticking.runUntil(() => false, { withinMs: 1_000 })).rejects.toThrow(expect.not.objectContaining({ message: expect.stringContaining('timer') }))
   })
 
   it('while nothing is scheduled is an error that says so', async () => {
@@ -217,26 +183,18 @@ describe('waiting for a service', () => {
     sim.crash('b')
     sim.vanish('a')
     await sim.run(1_000)
-    const error = {
-      code: 'SIMULATION_IDLE',
-      message: expect.stringMatching(/^waits while nothing is scheduled[^]*Seed 9, at 2100\.000 ms/),
-    }
+    const error = { code: 'SIMULATION_IDLE', message: expect.stringMatching(/^waits while nothing is scheduled[^]*Seed 9, at 2100\.000 ms/) }
     await expect(sim.settle(answer, { withinMs: 1_000 })).rejects.toMatchObject(error)
     await expect(sim.runUntil(() => sim.now >= 2_500, { withinMs: 400 })).resolves.toBeUndefined()
   })
 })
 
 describe('a run with a service', () => {
-  const chatter =
-    (draw: () => number) =>
-    ({ cluster }: Host): void => {
-      setInterval(() => void cluster.send(cluster.self.name === 'm0' ? 'm1' : 'm0', draw()), 100)
-    }
+  const chatter = (draw: () => number) => ({ cluster }: Host): void => {
+    setInterval(() => void cluster.send(cluster.self.name === 'm0' ? 'm1' : 'm0', draw()), 100)
+  }
   const twice = (draw: () => number): Promise<string> =>
-    playTwice(
-      () => new Simulation({ seed: 1, members: 3, service: chatter(draw) }),
-      (sim) => sim.run(5_000),
-    )
+    playTwice(() => new Simulation({ seed: 1, members: 3, service: chatter(draw) }), (sim) => sim.run(5_000))
 
   it('is the same for the same seed, down to what the services drew', async () => {
     const hash = await twice(() => Math.random())
@@ -253,10 +211,7 @@ describe('a run with a service', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const generated = drawScenario(seed, { membersAtMost: 5, profiles: ['local'], lengthAtMostMs: 12_000 })
       // These steps would reach the service's handlers, so a run with a service skips them.
-      const scenario = {
-        ...generated,
-        steps: generated.steps.filter((step) => !['send', 'ask', 'publish', 'broadcasts', 'call'].includes(step.do)),
-      }
+      const scenario = { ...generated, steps: generated.steps.filter((step) => !['send', 'ask', 'publish', 'broadcasts', 'call'].includes(step.do)) }
       const watching = await play(scenario, { service: (host) => void host.cluster.on('join', () => {}) })
       const plain = await play(scenario)
       // After a stall, each callback of a service gets a simulator event of its own.
@@ -266,16 +221,8 @@ describe('a run with a service', () => {
 
   it('can be a scenario, with invariants that ask the services', async () => {
     const scenario = { seed: 1, members: 3, steps: [{ atMs: 1_000, do: 'crash', host: 'm1' }] } as const
-    const options = {
-      service: (host: Host) => host,
-      invariants: { 'nobody ends': (sim: Simulation<Host>) => sim.now === 0 || sim.services.has('m1') },
-    }
+    const options = { service: (host: Host) => host, invariants: { 'nobody ends': (sim: Simulation<Host>) => sim.now === 0 || sim.services.has('m1') } }
     const { outcome } = await play(scenario, options)
-    expect(outcome).toMatchObject({
-      ok: false,
-      kind: 'safety',
-      checker: 'nobody ends',
-      atMs: expect.closeTo(1_000, -2),
-    })
+    expect(outcome).toMatchObject({ ok: false, kind: 'safety', checker: 'nobody ends', atMs: expect.closeTo(1_000, -2) })
   })
 })

@@ -30,18 +30,7 @@ class WrittenHost implements HostView {
   seenAs(state: MemberState): Member {
     const { name, incarnation, port, metadata, startedAtMs } = this
     const [instance, host] = [`${name}/${this.life}`, '10.0.0.1']
-    return {
-      name: this.as ?? name,
-      instance,
-      host,
-      port,
-      address: `${host}:${port}`,
-      metadata: { ...metadata },
-      state,
-      incarnation,
-      startedAtMs,
-      returns: 0,
-    }
+    return { name: this.as ?? name, instance, host, port, address: `${host}:${port}`, metadata: { ...metadata }, state, incarnation, startedAtMs, returns: 0 }
   }
 
   get cluster(): HostView['cluster'] {
@@ -74,15 +63,11 @@ function down(host: WrittenHost, condition: string): void {
 function definition(hosts: readonly WrittenHost[]): boolean {
   const running = hosts.filter((host) => host.running)
   const members = running.filter((host) => !host.observes)
-  return running.every(
-    ({ view }) =>
-      view.size === members.length &&
-      members.every(({ name, self }) => {
-        const held = view.get(name)
-        const isPresent = held?.instance === self.instance && held.state === 'alive'
-        return isPresent && held.port === self.port && JSON.stringify(held.metadata) === JSON.stringify(self.metadata)
-      }),
-  )
+  return running.every(({ view }) => view.size === members.length && members.every(({ name, self }) => {
+    const held = view.get(name)
+    const isPresent = held?.instance === self.instance && held.state === 'alive'
+    return isPresent && held.port === self.port && JSON.stringify(held.metadata) === JSON.stringify(self.metadata)
+  }))
 }
 
 const CHANGES = ['forget', 'learn', 'suspect', 'stop', 'restart', 'refute', 'move', 'tell', 'observe'] as const
@@ -104,32 +89,30 @@ describe('Agreement', () => {
 
   it('holds when each running host sees exactly the running hosts as they are now, whatever came before', () => {
     const change = fc.record({ what: fc.constantFrom(...CHANGES), one: fc.nat(3), other: fc.nat(3) })
-    fc.assert(
-      fc.property(fc.array(change, { maxLength: 60 }), (changes) => {
-        const hosts = agreeing(4)
-        const agreement = new Agreement(hosts)
-        expect(agreement.holds()).toBe(true)
-        for (const { what, one, other } of changes) {
-          const [observer, subject] = [hosts[one] as WrittenHost, hosts[other] as WrittenHost]
-          if (what === 'forget') observer.view.delete(subject.name)
-          else if (what === 'observe') subject.observes = !subject.observes
-          else if (what === 'learn') observer.view.set(subject.name, subject.self)
-          else if (what === 'suspect') observer.view.set(subject.name, subject.seenAs('suspect'))
-          else if (what === 'stop') down(subject, 'crashed')
-          else if (what === 'restart') {
-            subject.life++
-            subject.running = true
-          } else {
-            subject.incarnation++
-            if (what === 'move') subject.port++
-            if (what === 'tell') subject.metadata = { load: subject.incarnation }
-          }
-          const converged = definition(hosts)
-          expect(agreement.holds()).toBe(converged)
-          expect(/^all \d running hosts see exactly one another$/.test(agreement.why())).toBe(converged)
+    fc.assert(fc.property(fc.array(change, { maxLength: 60 }), (changes) => {
+      const hosts = agreeing(4)
+      const agreement = new Agreement(hosts)
+      expect(agreement.holds()).toBe(true)
+      for (const { what, one, other } of changes) {
+        const [observer, subject] = [hosts[one] as WrittenHost, hosts[other] as WrittenHost]
+        if (what === 'forget') observer.view.delete(subject.name)
+        else if (what === 'observe') subject.observes = !subject.observes
+        else if (what === 'learn') observer.view.set(subject.name, subject.self)
+        else if (what === 'suspect') observer.view.set(subject.name, subject.seenAs('suspect'))
+        else if (what === 'stop') down(subject, 'crashed')
+        else if (what === 'restart') {
+          subject.life++
+          subject.running = true
+        } else {
+          subject.incarnation++
+          if (what === 'move') subject.port++
+          if (what === 'tell') subject.metadata = { load: subject.incarnation }
         }
-      }),
-    )
+        const converged = definition(hosts)
+        expect(agreement.holds()).toBe(converged)
+        expect(/^all \d running hosts see exactly one another$/.test(agreement.why())).toBe(converged)
+      }
+    }))
   })
 
   it('looks at one pair only while the difference it found last is still there', () => {

@@ -18,12 +18,7 @@ describe('a member that only observes', () => {
   it('sees the others as they are, and is on nobody’s list', async () => {
     const sim = new Simulation({ seed: 2, members: 5, options: (name) => ({ observe: name === 'm4' }) })
     await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
-    expect(
-      sim
-        .cluster('m4')
-        .members()
-        .map(({ name }) => name),
-    ).toEqual(['m0', 'm1', 'm2', 'm3'])
+    expect(sim.cluster('m4').members().map(({ name }) => name)).toEqual(['m0', 'm1', 'm2', 'm3'])
     expect(sim.cluster('m0').size).toBe(4)
     sim.crash('m4')
     expect(sim.converged()).toBe(true)
@@ -37,9 +32,7 @@ describe('a member that only observes', () => {
 
 describe('a member that tells others an address that nobody has', () => {
   it.each<[what: string, advertise: { readonly host?: string; readonly port?: number }]>([
-    ['address', { host: '10.200.0.1' }],
-    ['port', { port: 9 }],
-    ['address but that of another', { host: '10.0.0.1' }],
+    ['address', { host: '10.200.0.1' }], ['port', { port: 9 }], ['address but that of another', { host: '10.0.0.1' }],
   ])('never gets onto a list, and no rule counts as broken: no such %s', async (_, advertise) => {
     const sim = new Simulation({ seed: 1, members: 5, options: (name) => (name === 'm4' ? { advertise } : {}) })
     await sim.run(300_000)
@@ -57,46 +50,21 @@ describe('how all links behave', () => {
     expect([sim.stats().network.delivered, sim.cluster('m0').size]).toEqual([expect.closeTo(delivered, -1), 1])
     sim.network({})
     await sim.runUntil(() => sim.converged(), { withinMs: 120_000 })
-    expect(() => sim.network({ loss: 2 })).toThrow(
-      expect.objectContaining({
-        message: expect.stringContaining('loss must be a number from 0 to 1; got 2') as string,
-      }),
-    )
+    expect(() => sim.network({ loss: 2 })).toThrow(expect.objectContaining({ message: expect.stringContaining('loss must be a number from 0 to 1; got 2') as string }))
     expect(sim.stats().faults).toMatchObject({ loss: sim.stats().network.lost, crash: 0 })
   })
 
   it('survives all faults at once, and the members are together when they end', async () => {
-    const sim = new Simulation({
-      seed: 8,
-      members: 8,
-      network: {
-        latencyMs: { distribution: 'log-normal', medianMs: 1, sigma: 1 },
-        loss: 0.05,
-        bursts: { begin: 0.01, end: 0.2, loss: 1 },
-        duplication: 0.1,
-        reordering: { chance: 0.1, byMs: 20 },
-        corruption: 0.1,
-        spikes: { chance: 0.01, ms: 400 },
-        slowPairs: { share: 0.2, factor: 20 },
-        bytesPerSecond: 20_000,
-        queueBytes: 4_000,
-        mtu: 1_400,
-      },
-    })
+    const sim = new Simulation({ seed: 8, members: 8, network: {
+      latencyMs: { distribution: 'log-normal', medianMs: 1, sigma: 1 }, loss: 0.05, bursts: { begin: 0.01, end: 0.2, loss: 1 }, duplication: 0.1,
+      reordering: { chance: 0.1, byMs: 20 }, corruption: 0.1, spikes: { chance: 0.01, ms: 400 }, slowPairs: { share: 0.2, factor: 20 },
+      bytesPerSecond: 20_000, queueBytes: 4_000, mtu: 1_400,
+    } })
     await sim.run(60_000)
     sim.network({})
     await sim.runUntil(() => sim.converged(), { withinMs: 120_000 })
     const { faults, network } = sim.stats()
-    const befell = [
-      'loss',
-      'burst',
-      'duplication',
-      'reordering',
-      'corruption',
-      'spike',
-      'slow-pair',
-      'bandwidth',
-    ] as const
+    const befell = ['loss', 'burst', 'duplication', 'reordering', 'corruption', 'spike', 'slow-pair', 'bandwidth'] as const
     expect(befell.filter((kind) => faults[kind] === 0)).toEqual([])
     expect([network.lost, network.duplicated]).toEqual([faults.loss + faults.burst, faults.duplication])
     const refused = sim.running.reduce((sum, name) => sum + sim.cluster(name).stats().received.dropped.checksum, 0)
@@ -125,10 +93,7 @@ describe('the wall clock of a host', () => {
 
 describe('a handler of the datagrams of a simulation', () => {
   it('sees each, lost or not, with sender, receiver and bytes, and changes nothing', async () => {
-    const [watched, other] = [0, 1].map(() => new Simulation({ seed: 4, members: 3, network: { loss: 0.5 } })) as [
-      Simulation,
-      Simulation,
-    ]
+    const [watched, other] = [0, 1].map(() => new Simulation({ seed: 4, members: 3, network: { loss: 0.5 } })) as [Simulation, Simulation]
     const seen = { datagrams: 0, bytes: 0, pairs: new Set<string>() }
     watched.on('datagram', (sender, receiver, bytes) => {
       seen.datagrams++

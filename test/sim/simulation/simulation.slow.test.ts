@@ -9,10 +9,7 @@ async function whole(options: Partial<SimulationOptions> = {}): Promise<Simulati
 }
 
 function names(sim: Simulation, observer: string): string[] {
-  return sim
-    .cluster(observer)
-    .members()
-    .map((member) => member.name)
+  return sim.cluster(observer).members().map((member) => member.name)
 }
 
 describe('a simulation', () => {
@@ -30,18 +27,12 @@ describe('a simulation', () => {
     expect(sim.running).toEqual(['api', 'web'])
     sim.vanish('web')
     sim.add('late')
-    expect([sim.hosts, sim.running]).toEqual([
-      ['api', 'web', 'late'],
-      ['api', 'late'],
-    ])
+    expect([sim.hosts, sim.running]).toEqual([['api', 'web', 'late'], ['api', 'late']])
     expect((await whole({ members: undefined })).running).toHaveLength(3)
   })
 
   it('gives each member a name, the default port and seeds; what options returns goes over that', async () => {
-    const sim = await whole({
-      members: 5,
-      options: (name) => (name === 'm4' ? { port: 9000, metadata: { role: 'odd' } } : {}),
-    })
+    const sim = await whole({ members: 5, options: (name) => (name === 'm4' ? { port: 9000, metadata: { role: 'odd' } } : {}) })
     expect(sim.cluster('m0').member('m3')).toMatchObject({ address: '10.0.0.4:7390', metadata: null })
     expect(sim.cluster('m0').member('m4')).toMatchObject({ address: '10.0.0.5:9000', metadata: { role: 'odd' } })
   })
@@ -62,14 +53,7 @@ describe('a simulation', () => {
     sim.on('join', (observer, member) => told.push(`${observer} joins ${member.name}`))
     sim.on('leave', (observer, member, reason) => told.push(`${observer} loses ${member.name}: ${reason}`))
     await sim.runUntil(() => sim.converged(), { withinMs: 2_000 })
-    expect(told.sort()).toEqual([
-      'm0 joins m1',
-      'm0 joins m2',
-      'm1 joins m0',
-      'm1 joins m2',
-      'm2 joins m0',
-      'm2 joins m1',
-    ])
+    expect(told.sort()).toEqual(['m0 joins m1', 'm0 joins m2', 'm1 joins m0', 'm1 joins m2', 'm2 joins m0', 'm2 joins m1'])
     told.length = 0
     sim.leave('m2')
     expect(sim.running).toEqual(['m0', 'm1'])
@@ -97,9 +81,7 @@ describe('time in a simulation', () => {
 
   it('runs out: runUntil then rejects with what is missing, the seed and the time, and the run can go on', async () => {
     const sim = new Simulation({ seed: 42, members: 3, network: { loss: 1 } })
-    const error: unknown = await sim
-      .runUntil(() => sim.converged(), { withinMs: 500 })
-      .catch((thrown: unknown) => thrown)
+    const error: unknown = await sim.runUntil(() => sim.converged(), { withinMs: 500 }).catch((thrown: unknown) => thrown)
     expect(error).toBeInstanceOf(SimulationError)
     expect(error).toMatchObject({ code: 'SIMULATION_NOT_REACHED' })
     expect(String(error)).toContain('m0 lacks m1, m2')
@@ -351,12 +333,7 @@ describe('a run', () => {
   })
 
   it('fails on what a handler throws, now or later, with seed, time, the last events and the cause', async () => {
-    for (const handler of [
-      () => {
-        throw new Error('boom')
-      },
-      () => Promise.reject(new Error('boom')),
-    ]) {
+    for (const handler of [() => { throw new Error('boom') }, () => Promise.reject(new Error('boom'))]) {
       const sim = new Simulation({ seed: 42, members: 2 })
       sim.cluster('m0').on('join', handler)
       const error: unknown = await sim.run(5_000).catch((thrown: unknown) => thrown)
@@ -405,27 +382,15 @@ describe('a simulation refuses', () => {
   it('names of hosts that are not there, in every command, and a second host of the same name', () => {
     const sim = new Simulation({ seed: 1 })
     const commands: (() => unknown)[] = [
-      () => sim.crash('x'),
-      () => sim.vanish('x'),
-      () => sim.restart('x'),
-      () => sim.leave('x'),
-      () => sim.cluster('x'),
-      () => sim.partition(['m0', 'x']),
-      () => sim.cut(['x'], ['m0']),
-      () => sim.cut(['m0'], ['x']),
-      () => sim.heal(['m0'], ['x']),
-      () => sim.link('x', 'm0', {}),
-      () => sim.link('m0', 'x', {}),
+      () => sim.crash('x'), () => sim.vanish('x'), () => sim.restart('x'), () => sim.leave('x'), () => sim.cluster('x'),
+      () => sim.partition(['m0', 'x']), () => sim.cut(['x'], ['m0']), () => sim.cut(['m0'], ['x']), () => sim.heal(['m0'], ['x']),
+      () => sim.link('x', 'm0', {}), () => sim.link('m0', 'x', {}),
     ]
     for (const command of commands) {
-      expect(command).toThrow(
-        expect.objectContaining({ code: 'SIMULATION_HOST', message: expect.stringContaining('"x"') }),
-      )
+      expect(command).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST', message: expect.stringContaining('"x"') }))
     }
     expect(() => sim.add('m0')).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST' }))
-    expect(() => new Simulation({ seed: 1, members: ['a', 'a'] })).toThrow(
-      expect.objectContaining({ code: 'SIMULATION_HOST' }),
-    )
+    expect(() => new Simulation({ seed: 1, members: ['a', 'a'] })).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST' }))
   })
 
   it('options and arguments that are not valid', async () => {

@@ -15,10 +15,7 @@ async function whole(options: Partial<SimulationOptions> = {}): Promise<Simulati
 /** A ping that a member answers, whoever sends it. */
 function pingFor(sim: Simulation, name: string): ForgedDatagram {
   const targetInstance = sim.cluster(name).self.instance
-  return {
-    sender: SENDER,
-    message: { kind: 'ping', sequence: 7, target: name, targetInstance, digest: { sum: 0, count: 0, quietMs: 0 } },
-  }
+  return { sender: SENDER, message: { kind: 'ping', sequence: 7, target: name, targetInstance, digest: { sum: 0, count: 0, quietMs: 0 } } }
 }
 
 describe('A stranger', () => {
@@ -29,10 +26,7 @@ describe('A stranger', () => {
     await sim.run(1)
     const [answer] = stranger.inbox.datagrams
     expect(answer).toMatchObject({ from: '10.0.0.2:7390', to: `${stranger.address}:7390`, kind: 'ack' })
-    expect(answer && codec.decode(answer.bytes)).toMatchObject({
-      ok: true,
-      packet: { sender: { name: 'm1' }, message: { kind: 'ack', sequence: 7 } },
-    })
+    expect(answer && codec.decode(answer.bytes)).toMatchObject({ ok: true, packet: { sender: { name: 'm1' }, message: { kind: 'ack', sequence: 7 } } })
     expect(stranger.sent).toEqual({ packets: 1, bytes: codec.encode(pingFor(sim, 'm1')).length })
   })
 
@@ -67,9 +61,7 @@ describe('A stranger', () => {
     const [all, some] = [stranger.record(), stranger.record({ from: ['m1'], to: ['m2', 'm3'] })]
     await sim.run(5000)
     expect(some.datagrams.map(({ atMs, bytes }) => `${atMs} ${Buffer.from(bytes).toString('hex')}`)).toEqual(sent)
-    expect(new Set(some.datagrams.map(({ from, to }) => `${from} ${to}`))).toEqual(
-      new Set(['10.0.0.2:7390 10.0.0.3:7390', '10.0.0.2:7390 10.0.0.4:7390']),
-    )
+    expect(new Set(some.datagrams.map(({ from, to }) => `${from} ${to}`))).toEqual(new Set(['10.0.0.2:7390 10.0.0.3:7390', '10.0.0.2:7390 10.0.0.4:7390']))
     expect(all.packets).toBeGreaterThan(some.packets)
     some.stop()
     const before = [all.packets, some.packets]
@@ -117,11 +109,7 @@ describe('A stranger', () => {
   })
 
   it('reaches a host behind a router where a port leads inwards, and there alone', async () => {
-    const sim = new Simulation({
-      seed: 2,
-      members: 4,
-      options: (name) => (name === 'm3' ? { advertise: { host: '203.0.113.3' } } : {}),
-    })
+    const sim = new Simulation({ seed: 2, members: 4, options: (name) => (name === 'm3' ? { advertise: { host: '203.0.113.3' } } : {}) })
     sim.translate('m3', '203.0.113.3', { 7390: 7390 })
     await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
     const stranger = sim.stranger()
@@ -143,29 +131,18 @@ describe('A stranger', () => {
 
   it('fails the run if a handler of it throws, like other code of the test', async () => {
     const sim = new Simulation({ seed: 1, members: 2 })
-    sim
-      .stranger()
-      .record()
-      .onDatagram(() => {
-        throw new Error('no')
-      })
+    sim.stranger().record().onDatagram(() => {
+      throw new Error('no')
+    })
     await expect(sim.run(1000)).rejects.toMatchObject({ code: 'SIMULATION_UNCAUGHT' })
   })
 })
 
 describe('A tape', () => {
   it('keeps the first 65,536 datagrams, and counts all', () => {
-    const [tape, bytes] = [
-      new Tape(
-        (then) => then(),
-        () => {},
-      ),
-      Uint8Array.of(7),
-    ]
+    const [tape, bytes] = [new Tape((then) => then(), () => {}), Uint8Array.of(7)]
     for (let atMs = 0; atMs < 65_540; atMs++) tape.add(atMs, SOMEWHERE, SOMEWHERE, bytes)
-    expect([tape.datagrams.length, tape.datagrams.at(-1)?.atMs, tape.packets, tape.bytes]).toEqual([
-      65_536, 65_535, 65_540, 65_540,
-    ])
+    expect([tape.datagrams.length, tape.datagrams.at(-1)?.atMs, tape.packets, tape.bytes]).toEqual([65_536, 65_535, 65_540, 65_540])
   })
 })
 
@@ -175,42 +152,12 @@ describe('What a stranger is told to do', () => {
   const place = 'must be an address such as "10.0.0.1:7390", or the name of a host'
 
   it.each<readonly [what: string, call: () => unknown, code: string, message: string]>([
-    [
-      'an address of no host',
-      () => sim.stranger('m0'),
-      'SIMULATION_OPTIONS',
-      'the arguments of stranger have a problem:\n  address must be the IP address of a host, in canonical form; got "m0"',
-    ],
-    [
-      'a port beyond all',
-      () => stranger.send('m0:99999', new Uint8Array()),
-      'SIMULATION_OPTIONS',
-      `the arguments of send have a problem:\n  to ${place}; got "m0:99999"`,
-    ],
-    [
-      'a host that is not there',
-      () => stranger.send('m7', new Uint8Array()),
-      'SIMULATION_HOST',
-      'there is no host named "m7"',
-    ],
-    [
-      'a text',
-      () => stranger.send('m0', 'hello' as unknown as Uint8Array),
-      'SIMULATION_OPTIONS',
-      'the arguments of send have a problem:\n  bytes must be a Uint8Array of at most 65507 bytes; got "hello"',
-    ],
-    [
-      'one host that is no array',
-      () => stranger.record({ from: 'm0' as unknown as string[] }),
-      'SIMULATION_OPTIONS',
-      'the arguments of record have a problem:\n  links.from must be an array of names of hosts; got "m0"',
-    ],
-    [
-      'no handler',
-      () => stranger.inbox.onDatagram(undefined as never),
-      'SIMULATION_OPTIONS',
-      'the arguments of onDatagram have a problem:\n  handler must be a function; got undefined',
-    ],
+    ['an address of no host', () => sim.stranger('m0'), 'SIMULATION_OPTIONS', 'the arguments of stranger have a problem:\n  address must be the IP address of a host, in canonical form; got "m0"'],
+    ['a port beyond all', () => stranger.send('m0:99999', new Uint8Array()), 'SIMULATION_OPTIONS', `the arguments of send have a problem:\n  to ${place}; got "m0:99999"`],
+    ['a host that is not there', () => stranger.send('m7', new Uint8Array()), 'SIMULATION_HOST', 'there is no host named "m7"'],
+    ['a text', () => stranger.send('m0', 'hello' as unknown as Uint8Array), 'SIMULATION_OPTIONS', 'the arguments of send have a problem:\n  bytes must be a Uint8Array of at most 65507 bytes; got "hello"'],
+    ['one host that is no array', () => stranger.record({ from: 'm0' as unknown as string[] }), 'SIMULATION_OPTIONS', 'the arguments of record have a problem:\n  links.from must be an array of names of hosts; got "m0"'],
+    ['no handler', () => stranger.inbox.onDatagram(undefined as never), 'SIMULATION_OPTIONS', 'the arguments of onDatagram have a problem:\n  handler must be a function; got undefined'],
   ])('is refused if that is %s', (_what, call, code, message) => {
     expect(call).toThrow(expect.objectContaining({ name: 'SimulationError', code, message }))
   })

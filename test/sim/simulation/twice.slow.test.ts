@@ -35,10 +35,7 @@ describe('A run that is played twice', () => {
     })
     await expect(differing).rejects.toThrow(/first in line \d+:\n {2}first: {2}3000 ms: crash m2\n {2}second: 300\d/)
     expect(heard.map((lines) => lines.filter((line) => line.endsWith('crash m2')))).toEqual([
-      ['3000 ms: crash m2'],
-      ['3000 ms: crash m2'],
-      ['3001 ms: crash m2'],
-      ['3001 ms: crash m2'],
+      ['3000 ms: crash m2'], ['3000 ms: crash m2'], ['3001 ms: crash m2'], ['3001 ms: crash m2'],
     ])
   })
 
@@ -49,17 +46,14 @@ describe('A run that is played twice', () => {
   })
 
   it('is refused where nothing differs but how many random numbers were drawn, with the first such stream', async () => {
-    const wasteful = (): Simulation<() => void> =>
-      new Simulation({ seed: 3, members: 2, service: () => () => void Math.random() })
+    const wasteful = (): Simulation<() => void> => new Simulation({ seed: 3, members: 2, service: () => () => void Math.random() })
     let runs = 0
     const differing = playTwice(wasteful, async (sim) => {
       await sim.run(1_000)
       for (let drawn = 0; drawn <= runs; drawn++) sim.service('m1')()
       runs++
     })
-    await expect(differing).rejects.toThrow(
-      /first: {2}stream service m1 1: (\d+) numbers drawn\n {2}second: stream service m1 1: (?!\1 )\d+ numbers/,
-    )
+    await expect(differing).rejects.toThrow(/first: {2}stream service m1 1: (\d+) numbers drawn\n {2}second: stream service m1 1: (?!\1 )\d+ numbers/)
   })
 
   it('rejects with what the run rejects with', async () => {

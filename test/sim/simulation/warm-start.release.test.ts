@@ -43,70 +43,33 @@ describe('Members that know one another from the beginning', () => {
     const sim = new Simulation({ seed: 1, members: 3, warm: true, service })
     await sim.run(0)
     expect(Object.fromEntries(heard)).toEqual({ m0: ['m1', 'm2'], m1: ['m0', 'm2'], m2: ['m0', 'm1'] })
-    const broken = new Simulation({
-      seed: 1,
-      members: 2,
-      warm: true,
-      service: (host) => void host.cluster.on('join', () => Math.random()),
-    })
-    await expect(broken.run(0)).rejects.toMatchObject({
-      code: 'SIMULATION_OUTSIDE',
-      message: expect.stringContaining('m0 used real random numbers') as string,
-    })
+    const broken = new Simulation({ seed: 1, members: 2, warm: true, service: (host) => void host.cluster.on('join', () => Math.random()) })
+    await expect(broken.run(0)).rejects.toMatchObject({ code: 'SIMULATION_OUTSIDE', message: expect.stringContaining('m0 used real random numbers') as string })
   })
 
   it('are those of one cluster; observers are on no list, and a second process of a name finds out that it is one too many', async () => {
-    const others = {
-      m3: { cluster: 'other' },
-      m4: { cluster: 'other' },
-      m5: { observe: true },
-      m6: { name: 'm1' },
-    } as const
-    const sim = new Simulation({
-      seed: 1,
-      members: 7,
-      warm: true,
-      options: (name) => ({ ...others[name as keyof typeof others] }),
-    })
+    const others = { m3: { cluster: 'other' }, m4: { cluster: 'other' }, m5: { observe: true }, m6: { name: 'm1' } } as const
+    const sim = new Simulation({ seed: 1, members: 7, warm: true, options: (name) => ({ ...others[name as keyof typeof others] }) })
     await sim.run(0)
-    const namesAt = (host: string): string =>
-      sim
-        .cluster(host)
-        .members()
-        .map(({ name }) => name)
-        .join(' ')
+    const namesAt = (host: string): string => sim.cluster(host).members().map(({ name }) => name).join(' ')
     expect(['m0', 'm3', 'm5'].map(namesAt)).toEqual(['m0 m1 m2', 'm3 m4', 'm0 m1 m2'])
-    expect(await sim.settle(sim.cluster('m6').closed, { withinMs: 5000 })).toMatchObject({
-      code: 'ROLLCALL_NAME_TAKEN',
-    })
+    expect(await sim.settle(sim.cluster('m6').closed, { withinMs: 5000 })).toMatchObject({ code: 'ROLLCALL_NAME_TAKEN' })
   })
 
   it('hide whom their users do not admit, until that one changes', async () => {
     const sim = new Simulation<undefined, unknown>({
-      seed: 1,
-      members: 3,
-      warm: true,
-      options: (name) => ({
-        metadata: name === 'm2' ? 'draft' : 'ready',
-        ...(name === 'm0' ? { admit: ({ metadata }) => metadata === 'ready' } : {}),
-      }),
+      seed: 1, members: 3, warm: true,
+      options: (name) => ({ metadata: name === 'm2' ? 'draft' : 'ready', ...(name === 'm0' ? { admit: ({ metadata }) => metadata === 'ready' } : {}) }),
     })
     await sim.run(100)
-    expect(
-      sim
-        .cluster('m0')
-        .members()
-        .map(({ name }) => name),
-    ).toEqual(['m0', 'm1'])
+    expect(sim.cluster('m0').members().map(({ name }) => name)).toEqual(['m0', 'm1'])
     await sim.settle(sim.cluster('m2').setMetadata('ready'), { withinMs: 1000 })
     await sim.runUntil(() => sim.converged(), { withinMs: 1000 })
     await sim.run(10_000)
   })
 
   it('can be those of a scenario', async () => {
-    const scenario = parseScenario(
-      '{ "seed": 1, "members": 50, "warm": true, "steps": [{ "atMs": 0, "do": "vanish", "host": "m7" }] }',
-    )
+    const scenario = parseScenario('{ "seed": 1, "members": 50, "warm": true, "steps": [{ "atMs": 0, "do": "vanish", "host": "m7" }] }')
     const { outcome, detections, stats } = await play(scenario)
     expect([outcome, stats.membership.joins]).toEqual([{ ok: true }, 50 * 49])
     expect(detections[0]?.allMs).toBeGreaterThan(1000)

@@ -47,9 +47,7 @@ describe('The timers of a simulated host', () => {
       const controller = new AbortController()
       setTimeout(() => controller.abort('enough'), 10)
       for (let times = 0; times < 2; times++) {
-        await sleep(100, undefined, { signal: controller.signal }).catch(({ name, cause }: Error) =>
-          told.push(`${name}: ${String(cause)} at ${performance.now()}`),
-        )
+        await sleep(100, undefined, { signal: controller.signal }).catch(({ name, cause }: Error) => told.push(`${name}: ${String(cause)} at ${performance.now()}`))
       }
     })
     expect(told).toEqual(['woke at 150', 'AbortError: enough at 160', 'AbortError: enough at 160'])
@@ -85,18 +83,16 @@ describe('The timers of a simulated host', () => {
     const request = new AsyncLocalStorage<string>()
     const seen: string[] = []
     const note = (what: string) => (): void => void seen.push(`${what} ${request.getStore()}`)
-    await request.run('of the test', () =>
-      alone(() => {
-        request.run('1', () => setImmediate(note('immediate')))
-        const timeout = request.run('2', () => setTimeout(note('timeout'), 10))
-        request.run('3', () => timeout.refresh())
-        request.run('4', () => {
-          const interval = setInterval(note('interval'), 20)
-          setTimeout(() => clearInterval(interval), 50)
-        })
-        request.run('5', () => setTimeout(() => void sleep(20).then(note('sleep')), 40))
-      }),
-    )
+    await request.run('of the test', () => alone(() => {
+      request.run('1', () => setImmediate(note('immediate')))
+      const timeout = request.run('2', () => setTimeout(note('timeout'), 10))
+      request.run('3', () => timeout.refresh())
+      request.run('4', () => {
+        const interval = setInterval(note('interval'), 20)
+        setTimeout(() => clearInterval(interval), 50)
+      })
+      request.run('5', () => setTimeout(() => void sleep(20).then(note('sleep')), 40))
+    }))
     expect(seen).toEqual(['immediate 1', 'timeout 2', 'interval 4', 'interval 4', 'sleep 5'])
   })
 })

@@ -6,12 +6,7 @@ import { answersNode, hosts } from '../hosts.ts'
 
 answersNode()
 
-const hello = (): http.Server =>
-  http
-    .createServer((request, response) =>
-      response.end(`hello ${request.socket.remoteAddress} ${request.socket.remotePort}`),
-    )
-    .listen(80)
+const hello = (): http.Server => http.createServer((request, response) => response.end(`hello ${request.socket.remoteAddress} ${request.socket.remotePort}`)).listen(80)
 
 async function failure(url: string, timeoutMs?: number): Promise<string> {
   try {
@@ -35,8 +30,7 @@ it('fetch reaches simulated hosts, with a pool of connections for each process',
 })
 
 it('fetch fails as in reality, at its time', async () => {
-  const silent = (): http.Server =>
-    http.createServer((request, response) => void (request.url === '/part' && response.write('a part'))).listen(80)
+  const silent = (): http.Server => http.createServer((request, response) => void (request.url === '/part' && response.write('a part'))).listen(80)
   const sim = hosts({ a: silent, b: () => {}, c: () => {} })
   await sim.run(100)
   const timed = async (url: string, timeoutMs?: number): Promise<string> => {
@@ -56,12 +50,10 @@ it('fetch fails as in reality, at its time', async () => {
 it('more requests than Node keeps timings of need no real timer', async () => {
   const sim = hosts({ a: hello, b: () => {} })
   await sim.run(100)
-  expect(
-    await sim.call('b', async () => {
-      for (let count = 0; count < 300; count++) await (await fetch('http://a/')).text()
-      return 'done'
-    }),
-  ).toBe('done')
+  expect(await sim.call('b', async () => {
+    for (let count = 0; count < 300; count++) await (await fetch('http://a/')).text()
+    return 'done'
+  })).toBe('done')
 })
 
 it.each(['http', 'https'])('TCP keep-alive ends a fetch over %s whose server has vanished', async (scheme) => {
@@ -75,32 +67,21 @@ it.each(['http', 'https'])('TCP keep-alive ends a fetch over %s whose server has
   expect(sim.now / 1000).toBeCloseTo(70, 0)
 })
 
-it.runIf('WebSocket' in globalThis)(
-  'TCP keep-alive closes an idle WebSocket only once its server has vanished',
-  async () => {
-    const accepting = () =>
-      http
-        .createServer()
-        .listen(80)
-        .on('upgrade', ({ headers }, socket) => {
-          const accept = createHash('sha1')
-            .update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`)
-            .digest('base64')
-          socket.write(
-            `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
-          )
-        })
-    await using sim = hosts({ a: accepting, b: () => {} })
-    await sim.run(100)
-    const events: string[] = []
-    await sim.call('b', () => {
-      const socket = new WebSocket('ws://a/')
-      for (const name of ['open', 'close']) socket.addEventListener(name, () => events.push(name))
-    })
-    await sim.run(433_000)
-    expect(events).toEqual(['open'])
-    sim.vanish('a')
-    await sim.run(71_000)
-    expect(events).toEqual(['open', 'close'])
-  },
-)
+it.runIf('WebSocket' in globalThis)('TCP keep-alive closes an idle WebSocket only once its server has vanished', async () => {
+  const accepting = () => http.createServer().listen(80).on('upgrade', ({ headers }, socket) => {
+    const accept = createHash('sha1').update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64')
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`)
+  })
+  await using sim = hosts({ a: accepting, b: () => {} })
+  await sim.run(100)
+  const events: string[] = []
+  await sim.call('b', () => {
+    const socket = new WebSocket('ws://a/')
+    for (const name of ['open', 'close']) socket.addEventListener(name, () => events.push(name))
+  })
+  await sim.run(433_000)
+  expect(events).toEqual(['open'])
+  sim.vanish('a')
+  await sim.run(71_000)
+  expect(events).toEqual(['open', 'close'])
+})

@@ -31,9 +31,7 @@ describe('Convergence after faults', () => {
     await sim.run(30_000)
     const failure: unknown = await converge(sim, 1000, watched(sim)).catch((error: unknown) => error)
     expect(failure).toMatchObject({ code: 'SIMULATION_NOT_REACHED', checker: 'convergence' })
-    expect((failure as Error).message).toMatch(
-      /^convergence: not reached within 1000 ms\. As for the members:\nm0 lacks m2, m3, m4\n/,
-    )
+    expect((failure as Error).message).toMatch(/^convergence: not reached within 1000 ms\. As for the members:\nm0 lacks m2, m3, m4\n/)
   })
 
   it('is to last: it fails under its name where somebody is missing in the end', async () => {
@@ -43,17 +41,12 @@ describe('Convergence after faults', () => {
     sim.at(sim.now + 29_000, () => sim.crash('m1'))
     const failure: unknown = await stayConverged(sim, 30_000, watched(sim)).catch((error: unknown) => error)
     expect(failure).toMatchObject({ code: 'SIMULATION_NOT_REACHED', checker: 'convergence' })
-    expect((failure as Error).message).toMatch(
-      /^convergence: all views agreed at \d.*ms, but no longer at \d.* ms:\nm0 still holds m1 \(crashed\)/,
-    )
+    expect((failure as Error).message).toMatch(/^convergence: all views agreed at \d.*ms, but no longer at \d.* ms:\nm0 still holds m1 \(crashed\)/)
   })
 
   it('is told apart from a rule that breaks on the way', async () => {
     await using sim = new Simulation({ seed: 1, members: 3 })
     sim.always('nothing', () => sim.now < 5)
-    await expect(converge(sim, 1000, watched(sim))).rejects.toMatchObject({
-      code: 'SIMULATION_ALWAYS',
-      checker: 'nothing',
-    })
+    await expect(converge(sim, 1000, watched(sim))).rejects.toMatchObject({ code: 'SIMULATION_ALWAYS', checker: 'nothing' })
   })
 })

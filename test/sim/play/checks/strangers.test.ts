@@ -18,19 +18,13 @@ describe('Strangers', () => {
   })
 
   it('are found where one of them is sent more', () => {
-    expect(() => check([stranger('192.0.2.1', 100, 0), stranger('192.0.2.2', 0, 301)])).toThrow(
-      expect.objectContaining({
-        code: 'SIMULATION_CHECK',
-        checker: 'strangers',
-        message:
-          'strangers: 192.0.2.2, where no member is, was sent 301 bytes, and attackers have sent 100\nSeed 5, by 1000 ms.',
-      }),
-    )
+    expect(() => check([stranger('192.0.2.1', 100, 0), stranger('192.0.2.2', 0, 301)])).toThrow(expect.objectContaining({
+      code: 'SIMULATION_CHECK', checker: 'strangers',
+      message: 'strangers: 192.0.2.2, where no member is, was sent 301 bytes, and attackers have sent 100\nSeed 5, by 1000 ms.',
+    }))
   })
 
   it('are found where a member lists somebody whom they have made up', () => {
-    expect(() => check([stranger('192.0.2.1', 100, 0)], [{ observer: 'm1', name: 'x7' }])).toThrow(
-      'strangers: m1 lists x7, which was forged\n',
-    )
+    expect(() => check([stranger('192.0.2.1', 100, 0)], [{ observer: 'm1', name: 'x7' }])).toThrow('strangers: m1 lists x7, which was forged\n')
   })
 })
