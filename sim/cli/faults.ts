@@ -19,6 +19,8 @@ interface Fault {
   readonly untilMs: number
   /** The whole argument, as typed. */
   readonly argument: string
+  /** Only a partition has any. */
+  readonly shared?: readonly string[]
   /** Only a cut has any. */
   readonly options?: CutOptions
   /** Only a slow service has one. */
@@ -29,8 +31,8 @@ type FaultArgument = Argument & { readonly form: string; readonly repeats: true;
 
 /** Key: argument. */
 export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
-  partition: fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50'),
-  cut: withCutOptions(fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. Options may follow the times, as in @30s..60s,stateful,tcp: both, stateful, reject, and tcp or udp. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others')),
+  partition: withOptions(sharedIn, fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50. Hosts that every side still reaches may follow the times, as in @30s..90s,shared=db,cache')),
+  cut: withOptions(cutOptionsIn, fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. Options may follow the times, as in @30s..60s,stateful,tcp: both, stateful, reject, and tcp or udp. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others')),
   crash: fault('crash', '<hosts>@<time>', '3@20s', 'kills processes; their hosts reply with ICMP port unreachable'),
   exit: fault('exit', '<hosts>@<time>', '1@20s', 'processes exit without leaving; their members send an exit notice'),
   vanish: fault('vanish', '<hosts>@<time>', 'm3,m4@20s', 'machines disappear silently'),
@@ -57,13 +59,25 @@ function fault(name: FaultName, form: string, example: string, what: string): Fa
   return { form, what, example, repeats: true, read }
 }
 
-function withCutOptions(plain: FaultArgument): FaultArgument {
+function sharedIn(text: string): Partial<Fault> {
+  const [, hosts] = /^\s*shared=(.+)$/.exec(text) ?? []
+  if (hosts === undefined) throw new UsageError('may end only in the hosts that every side reaches, such as shared=db,cache')
+  return { shared: namesIn(hosts) }
+}
+
+function cutOptionsIn(text: string): Partial<Fault> {
+  return { options: namesIn(text.toLowerCase()).reduce(withCutOption, {}) }
+}
+
+/** `readOptions` gets what follows the times and a comma, if anything does. */
+function withOptions(readOptions: (text: string) => Partial<Fault>, plain: FaultArgument): FaultArgument {
   const readPlain: (text: string) => Fault = plain.read
   const read = (text: string): Fault => {
     const comma = text.indexOf(',', text.lastIndexOf('@'))
     if (comma === -1 || !text.includes('@')) return readPlain(text)
-    const options = namesIn(text.slice(comma + 1).toLowerCase()).reduce(withCutOption, {})
-    return { ...readPlain(text.slice(0, comma)), options, argument: `--cut ${text}` }
+    const options = readOptions(text.slice(comma + 1))
+    const period = readPlain(text.slice(0, comma))
+    return { ...period, ...options, argument: `--${period.name} ${text}` }
   }
   return { ...plain, read }
 }
@@ -109,6 +123,10 @@ function namesIn(list: string): readonly string[] {
   return list.match(/[^\s,;]+/g) ?? [list]
 }
 
+function unshared(hosts: readonly string[], { shared = [] }: Fault): readonly string[] {
+  return hosts.filter((host) => !shared.includes(host))
+}
+
 class Hosts {
   readonly #all: string[]
   readonly #down = new Set<string>()
@@ -126,12 +144,15 @@ class Hosts {
     const { name, whom, fromMs: atMs, untilMs } = fault
     switch (name) {
       case 'partition': {
-        const groups = NUMBER.test(whom) ? [this.#chosen(fault, this.#up)] : this.#groups(fault)
-        if (groups.length === 1 && groups.flat().length >= (NUMBER.test(whom) ? this.#up : this.#all).length) throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
+        const { shared } = fault
+        const [up, all] = [unshared(this.#up, fault), unshared(this.#all, fault)]
+        const groups = NUMBER.test(whom) ? [this.#chosen(fault, up)] : this.#groups(fault)
+        if (groups.length === 1 && groups.flat().length >= (NUMBER.test(whom) ? up : all).length) throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
         if (atMs < Math.max(this.#partitionEndsMs, this.#cutEndsMs)) throw new UsageError(OVERLAP)
         this.#partitionEndsMs = untilMs
-        // The last group is "all others" if everybody is in one.
-        return [{ atMs, do: name, groups: groups.flat().length < this.#all.length ? groups : groups.slice(0, -1) }, { atMs: untilMs, do: 'heal' }]
+        // The last group is "all others" if everybody is in one. A host that is also shared stays, so that it is refused.
+        const isLastTheRest = groups.flat().length >= all.length && unshared(groups.flat(), fault).length === groups.flat().length
+        return [{ atMs, do: name, groups: isLastTheRest ? groups.slice(0, -1) : groups, ...(shared && { shared }) }, { atMs: untilMs, do: 'heal' }]
       }
       case 'cut': {
         const [from, to, ...more] = this.#groups(fault)
@@ -187,9 +208,9 @@ class Hosts {
   }
 
   /** `m0,m1/m2` are names; `50/50` are proportions of the others, in the order in which they were added. */
-  #groups({ whom }: Fault): readonly (readonly string[])[] {
-    const parts = whom.split(/\s*\/\s*/).map((part) => (NUMBER.test(part) ? parseFloat(part) : namesIn(part)))
-    const others = this.#all.filter((host) => !parts.flat().includes(host))
+  #groups(fault: Fault): readonly (readonly string[])[] {
+    const parts = fault.whom.split(/\s*\/\s*/).map((part) => (NUMBER.test(part) ? parseFloat(part) : namesIn(part)))
+    const others = unshared(this.#all, fault).filter((host) => !parts.flat().includes(host))
     const sum = parts.reduce<number>((before, part) => before + (typeof part === 'number' ? part : 0), 0)
     let taken = 0
     return parts.map((part) => {
