@@ -6,7 +6,7 @@ import { claimOf, History } from './history.ts'
 function logged() {
   const log = new TransitionLog()
   let last
-  const history = new History({ name: 'story', take: (transition) => void log.add((last = transition)) })
+  const history = new History({ name: 'story', take: (transition) => log.add((last = transition)) })
   return { a: history.member('a'), b: history.member('b'), lines: () => log.linesLike(last) }
 }
 

@@ -6,6 +6,7 @@ import { withOtherHosts } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { Trials } from '../../../sim/search/trials.ts'
 import { oldestOf } from '../../../src/index.ts'
+import { sample } from '../../full.ts'
 import { said } from '../cli/support.ts'
 import { answersNode } from '../node/hosts.ts'
 import { temporaryProject } from '../node/projects.ts'
@@ -88,8 +89,10 @@ describe('The field shared of a step', () => {
   })
 
   it('makes a member a bridge, so that nobody is removed', async () => {
-    const { outcome, stats } = await play(split({ shared: ['m1'] }), { backends })
-    expect([outcome.ok, stats.membership.leave]).toEqual([true, 0])
+    const removals = []
+    const onSimulation = (sim) => sim.on('leave', (host) => removals.push(host))
+    const { outcome } = await play(split({ shared: ['m1'] }), { backends, onSimulation })
+    expect([outcome.ok, removals]).toEqual([true, []])
   })
 
   it('is described', () => {
@@ -135,7 +138,10 @@ describe('--partition', () => {
     const module = project.save('setup.mjs', `export default { service() {}, backends: ${JSON.stringify(backends)} }`)
     const words = ['run', '--members', '3', '--service', module, '--partition', 'm0@1s..9s,shared=db']
     const { status, output } = await said(words)
-    expect([status, output.replaceAll(/\s+/g, ' ')]).toEqual(['passed', expect.stringContaining('every side reaches db')])
+    expect([status, output.replaceAll(/\s+/g, ' ')]).toEqual([
+      'passed',
+      expect.stringContaining('every side reaches db'),
+    ])
   })
 })
 
@@ -148,7 +154,7 @@ describe('A search with a backend', () => {
   }
   const hasOneWriter = (sim) => [...sim.service('db').writers.values()].filter(({ size }) => size > 1).length < 5
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10].map((search) => search * 1000))(
+  it.each(sample(Array.from({ length: 10 }, (_, search) => 1000 * (search + 1))))(
     'finds a job on oldestOf() that has two writers, with the default faults from seed %i',
     async (seed) => {
       const options = { seed, members: 4, service: job, backends, shrinkRuns: 0, reportDirectory: project.folder }
