@@ -5,6 +5,7 @@ import type { RollcallError } from '../../src/errors.ts'
 import type { Incarnation, Instance, Message } from '../../src/protocol/types.ts'
 import { RingKey } from '../../src/wire/cipher.ts'
 import { claim, NO_DIGEST, nonce, sequence } from '../protocol/support.ts'
+import { warningsOf } from '../support/members.ts'
 import { addressOf, claimOf, Town } from './virtual-clusters.ts'
 
 const [k1, k2, k3] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as [Uint8Array, Uint8Array, Uint8Array]
@@ -17,12 +18,6 @@ function refusal(change: () => void): RollcallError {
     return error as RollcallError
   }
   return expect.fail('it was done')
-}
-
-function warningsOf(cluster: Cluster): RollcallError[] {
-  const warnings: RollcallError[] = []
-  cluster.on('warning', (warning) => warnings.push(warning))
-  return warnings
 }
 
 /** What came in is accepted or dropped, once. */

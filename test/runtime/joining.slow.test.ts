@@ -1,14 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
+import { warningsOf } from '../support/members.ts'
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
-
-function warningsOf(cluster) {
-  const warnings = []
-  cluster.on('warning', (warning) => warnings.push(warning))
-  return warnings
-}
 
 /** A member whose resolver knows these names too, and records what it is asked. */
 function withNames(town, names, options) {

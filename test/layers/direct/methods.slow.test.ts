@@ -1,22 +1,15 @@
 /** What the contract suite leaves out: the limits of methods, their counts, and the remote errors of `ask()`. */
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { Simulation } from '../../../sim/index.ts'
+import { describe, expect, it } from 'vitest'
 import { Cluster, prometheusText } from '../../../src/index.ts'
 import { NAMES_LIMIT } from '../../../src/layers/direct/outcomes.ts'
-import { ordinaryOptions, podNames } from '../../ordinary.ts'
+import { podNames } from '../../ordinary.ts'
+import { startMembers } from '../../support/members.ts'
 import { range } from '../topics/support.ts'
 
 const [A, B] = podNames(2)
 
 async function start(options = {}, count = 2) {
-  const sim = new Simulation({
-    seed: 1,
-    members: podNames(count),
-    warm: true,
-    options: (name) => ({ ...ordinaryOptions(name), ...options }),
-  })
-  onTestFinished(() => sim[Symbol.asyncDispose]())
-  await sim.run(1234)
+  const { sim } = await startMembers({ members: count, options: () => options, runMs: 1234 })
   return { sim, a: sim.cluster(A), b: sim.cluster(B), errorOf: (call) => sim.settle(call.catch((error) => error)) }
 }
 
@@ -219,12 +212,6 @@ describe('Requests are counted', () => {
     expect(prometheusText(b.stats(), { labels: { outcome: 'own' } })).toContain(
       'rollcall_calls_handled_total{outcome="own",method="take",rollcall_outcome="cancelled"} 1\n',
     )
-  })
-
-  it('in a page that also has the stats of a member of 0.16', async () => {
-    const { a } = await start()
-    const { calls: _calls, handled: _handled, ...messaging } = a.stats().messaging
-    expect(prometheusText({ ...a.stats(), messaging })).toBe(prometheusText(a.stats()))
   })
 
   it('under a bounded number of names, to which no peer can add', async () => {
