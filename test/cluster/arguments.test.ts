@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { checkArguments, type Method } from '../../src/cluster/options.ts'
+import { checkArguments } from '../../src/cluster/options.ts'
 
-const METHODS: readonly Method[] = ['start', 'waitFor', 'events', 'leave']
+const METHODS = ['start', 'waitFor', 'events', 'leave']
 
-const refusal = (method: Method, ...problems: readonly string[]): unknown => {
+const refusal = (method, ...problems: readonly string[]): unknown => {
   const count = problems.length === 1 ? 'a problem' : `${problems.length} problems`
   return expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: `the options of ${method}() have ${count}:\n  ${problems.join('\n  ')}` })
 }
