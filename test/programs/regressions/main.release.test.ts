@@ -1,5 +1,4 @@
-/** Releases 0.6 and 0.7 each have known regressions, which the comparison must find. */
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, cpSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { LAST_RELEASE } from '../../compatibility/builds.ts'
@@ -7,13 +6,31 @@ import { temporaryFolder } from '../../compatibility/releases.ts'
 import { run } from '../../package/packed.ts'
 import { ROOT } from '../../repository.ts'
 import { CHOICES } from './conditions.ts'
-import { readTrades } from './trades.ts'
 
 /** Flags that fix every condition: as given, or at its first and mildest value. */
 function only(conditions) {
   return Object.entries(CHOICES)
     .map(([name, [first]]) => `--set ${name}=${conditions[name] ?? first}`)
     .join(' ')
+}
+
+/** A copy of this build with a planted regression: a leave begins 2 s late. */
+function slowToLeave() {
+  const folder = temporaryFolder()
+  for (const path of ['package.json', 'dist/src', 'dist/sim'])
+    cpSync(join(ROOT, path), join(folder, path), { recursive: true })
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+  appendFileSync(
+    join(folder, 'dist/src/index.js'),
+    `
+    import { Cluster as Planted } from './index.js'
+    const { leave } = Planted.prototype
+    Planted.prototype.leave = async function (options) {
+      await this.waitFor(() => false, { timeoutMs: 2000 }).catch(() => {})
+      return leave.call(this, options)
+    }`,
+  )
+  return folder
 }
 
 describe('The comparison of two versions', { timeout: 360_000 }, () => {
@@ -29,80 +46,16 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
       ...more,
     )
 
-  it('prints the worst seed of a loss, and replays it', async () => {
-    const flags = `--base 0.6 --build 0.7 ${only({ openRequests: 'rising' })}`
+  it('prints the worst seed of a loss, replays it, and shrinks it to the conditions that it needs', async () => {
+    const flags = `--base current --build ${slowToLeave()} ${only({ ending: 'leave', names: 'pod', load: 'steady' })}`
     const { code, out } = await compare(`${flags} --scenarios 4`)
-    const [, seed, before, after] = /^lost replies at a leave\n.*\n +seed (\d+): (\d+) -> (\d+)/m.exec(out) ?? []
-    expect(code, out).toBe(1)
+    expect(code, out).toBe(0)
+    expect(out).toMatch(/^time to leave +\S+ ms +\S+ ms +4 +-$/m)
+    const [, seed, before, after] = /^time to leave\n.*\n +seed (\d+): (\d+ ms) -> (\d+ ms)/m.exec(out) ?? []
     const one = await compare(`${flags} --replay ${seed}`)
-    expect(one.out).toContain('openRequests=rising')
-    expect(one.out).toMatch(new RegExp(`^lost replies at a leave +${before} +${after} +worse$`, 'm'))
-  })
-
-  it('shrinks a scenario to the conditions that its loss needs', async () => {
-    const flags = only({ keys: true, sender: 'newcomer', openRequests: 'rising', load: 'steady' })
-    const { out } = await compare(`--base 0.6 --build 0.7 --replay 1 ${flags} --shrink`, 'lost replies at a leave')
-    expect(out).toMatch(/^Conditions: openRequests=rising$/m)
-  })
-
-  it('finds what 0.6 made worse', { timeout: 900_000 }, async () => {
-    const { code, out } = await compare('--base 0.5 --build 0.6 --scenarios 40')
-    expect(code).toBe(1)
-    expect(out.split('\n')).toEqual(
-      expect.arrayContaining([
-        'rejected follow-ups',
-        'senders alive without a leave',
-        'time to notice: leave',
-        'failed check: ended-lives',
-      ]),
-    )
-  })
-
-  it('finds that 0.7 sheds no load beside cheap messages, and drops replies at a leave', async () => {
-    const { code, out } = await compare('--base 0.6 --build 0.7 --scenarios 6')
-    expect(code, out).toBe(1)
-    expect(out.split('\n')).toEqual(
-      expect.arrayContaining([
-        'time to settle under overload',
-        'time to recover from overload',
-        'lost replies at a leave',
-      ]),
-    )
-  })
-
-  it('measures an overload of requests alone, and a leave with unequal timeouts', async () => {
-    const conditions = only({ overload: 'requests', openRequests: 'rising' })
-    const { out } = await compare(`--base 0.6 --build 0.7 --replay 1 ${conditions}`)
-    expect(out).toMatch(/^time to settle under overload +1000 ms +1000 ms$/m)
-    expect(out).toMatch(/^lost replies at a leave +0 +3 +worse$/m)
-  })
-
-  it('passes with a trade that covers the loss, and fails once the trade no longer applies', async () => {
-    const witness = { members: 6, sender: 'newcomer', call: 'send', receivers: 'all', ending: 'close' }
-    const trade = {
-      base: '0.5',
-      measure: 'senders alive without a leave',
-      when: ['ending=close'],
-      reason: 'A reason.',
-      witness,
-    }
-    const file = join(cache, 'trades.json')
-    writeFileSync(file, JSON.stringify([trade, { ...trade, measure: 'time to deliver' }]))
-    const flags = `--base 0.5 --scenarios 2 ${only(witness)}`
-    expect(await compare(`${flags} --build 0.6`)).toMatchObject({ code: 1 })
-    expect(await compare(`${flags} --build 0.6 --trades`, file)).toMatchObject({
-      code: 0,
-      out: expect.stringContaining('Accepted: senders alive without a leave, with ending=close. A reason.'),
-    })
-    expect(await compare(`${flags} --build 0.5 --trades`, file)).toMatchObject({
-      code: 1,
-      out: expect.stringContaining('No longer applies: senders alive without a leave'),
-    })
-  })
-
-  it('keeps no trade against an earlier release than the last', () => {
-    const trades = readTrades(join(import.meta.dirname, 'trades.json'))
-    expect(trades.filter(({ base }) => base !== LAST_RELEASE)).toEqual([])
+    expect(one.out).toMatch(new RegExp(`^time to leave +${before} +${after} +worse$`, 'm'))
+    const shrunk = await compare(`${flags} --replay ${seed} --shrink`, 'time to leave')
+    expect(shrunk.out).toMatch(/^Conditions: ending=leave$/m)
   })
 
   it.each([0, 1000])('finds nothing between the last release and itself, with seeds %d apart', async (reseed) => {

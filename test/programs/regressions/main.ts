@@ -1,37 +1,39 @@
 /**
- * Plays the same scenarios on two versions, and lists each measure that got worse:
+ * Plays the same scenarios on two versions, and reports what got worse: `npm run compare -- [FLAG...]`.
+ * The exit status is 0 whatever it finds, and 2 if the versions could not be compared.
  *
- *     node dist/test/programs/regressions/main.js [--base VERSION] [--build VERSION] [--from SEED] [--scenarios N]
- *       [--seconds N] [--set NAME=VALUE]... [--replay SEED [--repeat N] [--shrink MEASURE]] [--reseed N]
- *       [--trades FILE] [--workers N] [--cache FOLDER]
- *
- * src/docs/internals/release-checks.md explains the flags.
- * The exit status is 1 if something got worse or a trade no longer applies, and 2 if the versions could not be compared.
+ * --scenarios N     Default: 100, which take about a minute on two cores.
+ * --seconds N       Plays for about this long, in place of a number of scenarios.
+ * --from SEED       The first scenario. Default: 1.
+ * --base VERSION    The last release (the default), `current`, or the folder of a built checkout.
+ * --build VERSION   The same. Default: current.
+ * --set NAME=VALUE  Fixes a condition of conditions.ts. It is repeatable.
+ * --replay SEED     Prints the conditions and measures of one scenario. `--repeat N` gives it other random numbers.
+ * --shrink MEASURE  Reduces a replay to the conditions that the loss in this measure needs.
+ * --reseed N        Is added to the build's simulation seeds. It shows the noise between a version and itself.
+ * --workers N       Default: the cores, up to 4.
+ * --cache FOLDER    Where measures are kept until a version or this program changes. Default: in git's directory.
  */
 import { availableParallelism } from 'node:os'
-import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { folderOf, LAST_RELEASE } from '../../compatibility/builds.ts'
 import { storeFolder } from '../../compatibility/store.ts'
-import { ROOT } from '../../repository.ts'
 import { CHOICES, CONDITIONS } from './conditions.ts'
 import { type Job, type Pair, Players } from './pairs.ts'
-import { findingsText, pairText, tradesText } from './report.ts'
+import { findingsText, meansText, pairText } from './report.ts'
 import { shrink } from './shrink.ts'
-import { readTrades, stillApplies, type Trade } from './trades.ts'
 import { judge, type Replay } from './verdict.ts'
 
-const TRADES = join(ROOT, 'test/programs/regressions/trades.json')
-const DEFAULT_SCENARIOS = 600
+const DEFAULT_SCENARIOS = 100
 /** Each worker has to compile both versions before it is fast. */
 const MOST_WORKERS = 4
 /** The part of `--seconds` that goes to new scenarios. The rest is for replays. */
 const SCREENING_SHARE = 0.6
 
-async function main(): Promise<number> {
+async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
-      base: { type: 'string' },
+      base: { type: 'string', default: LAST_RELEASE },
       build: { type: 'string', default: 'current' },
       from: { type: 'string' },
       scenarios: { type: 'string' },
@@ -41,7 +43,6 @@ async function main(): Promise<number> {
       repeat: { type: 'string' },
       shrink: { type: 'string' },
       reseed: { type: 'string' },
-      trades: { type: 'string' },
       workers: { type: 'string' },
       cache: { type: 'string' },
     },
@@ -54,23 +55,17 @@ async function main(): Promise<number> {
   }
   const [seed, seconds] = [whole('replay', 0), whole('seconds', 1)]
   const scenarios = whole('scenarios', 1) ?? (seconds === undefined ? DEFAULT_SCENARIOS : Infinity)
-  const base = values.base ?? LAST_RELEASE
-  const build = folderOf('build', values.build)
-  // The checked-in trades are those of this checkout.
-  const file = values.trades ?? (build === resolve(ROOT) ? TRADES : undefined)
-  const trades = file === undefined ? [] : readTrades(file).filter((trade) => trade.base === base)
   const players = new Players({
-    base: folderOf('base', base),
-    build,
+    base: folderOf('base', values.base),
+    build: folderOf('build', values.build),
     reseed: whole('reseed', 0) ?? 0,
     fixed: Object.fromEntries(values.set.map(parseCondition)),
     workers: whole('workers', 1) ?? Math.min(MOST_WORKERS, availableParallelism()),
     cache: values.cache ?? storeFolder('comparison'),
   })
   try {
-    if (seed === undefined) return await compare(players, trades, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
-    await replay(players, { seed, repeat: whole('repeat', 0) ?? 0 }, values.shrink)
-    return 0
+    if (seed === undefined) await compare(players, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
+    else await replay(players, { seed, repeat: whole('repeat', 0) ?? 0 }, values.shrink)
   } finally {
     await players.close()
   }
@@ -83,29 +78,21 @@ async function replay(players: Players, job: Job, measure: string | undefined): 
   console.log(pairText(shown))
 }
 
-async function compare(
-  players: Players,
-  trades: readonly Trade[],
-  from: number,
-  scenarios: number,
-  seconds: number,
-): Promise<number> {
+async function compare(players: Players, from: number, scenarios: number, seconds: number): Promise<void> {
   const beganMs = performance.now()
   const hasTime = (share = 1): boolean => performance.now() - beganMs < share * seconds * 1000
   function* jobs(): Generator<Job> {
     for (let seed = from; seed < from + scenarios && hasTime(SCREENING_SHARE); seed++) yield { seed, repeat: 0 }
   }
   const pairs = await players.play(jobs())
+  console.log(`${meansText(pairs)}\n`)
   const again: Replay = (replays) => players.play(replays.values())
-  const { findings, unexamined } = await judge(pairs, trades, again, hasTime)
-  const applies = await Promise.all(trades.map((trade) => stillApplies(trade, again)))
-  const verdict = findings.length === 0 ? 'nothing got worse.' : 'these measures got worse:'
+  const { findings, unexamined } = await judge(pairs, again, hasTime)
+  const verdict = findings.length === 0 ? 'nothing got worse beyond chance.' : 'these measures got worse beyond chance:'
   console.log(`In ${pairs.length} scenarios from seed ${from}, ${verdict}`)
   if (findings.length > 0)
     console.log(`${findingsText(findings)}\n\nTo see one scenario, add --replay SEED [--shrink MEASURE].`)
   if (unexamined > 0) console.log(`The time was up before ${unexamined} of the suspects were examined.`)
-  if (trades.length > 0) console.log(tradesText(trades, applies))
-  return findings.length > 0 || applies.includes(false) ? 1 : 0
 }
 
 /** A numeric condition also takes numbers that are never drawn. */
@@ -120,7 +107,7 @@ function parseCondition(text: string): [string, unknown] {
   return [name, choice]
 }
 
-process.exitCode = await main().catch((error: Error) => {
+await main().catch((error: Error) => {
   console.error(error.message)
-  return 2
+  process.exitCode = 2
 })

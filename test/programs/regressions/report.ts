@@ -1,10 +1,10 @@
 /** The text that the comparison prints. */
+import { numberText } from '../bench/topics/table.ts'
 import { type Condition, CONDITIONS } from './conditions.ts'
 import { isTime, type Measures } from './observations.ts'
 import type { Pair } from './pairs.ts'
 import { unusual } from './shrink.ts'
-import { lossOf } from './thresholds.ts'
-import type { Trade } from './trades.ts'
+import { lossOf, meanOf } from './thresholds.ts'
 import type { Finding } from './verdict.ts'
 
 export function findingsText(findings: readonly Finding[]): string {
@@ -24,15 +24,17 @@ function findingText({ measure, traits, changes, worst }: Finding): string {
   return `  ${shared}: ${count(1)} worse, ${count(-1)} better of ${changes.length}\n    ${seeds.join('; ')}`
 }
 
-export function tradesText(trades: readonly Trade[], applies: readonly boolean[]): string {
-  const lines = trades.map(({ measure, when, reason, mostFactor, mostMsPerMember }, index) => {
-    const factor = mostFactor === undefined ? '' : ` up to ${mostFactor} times`
-    const extra = mostMsPerMember === undefined ? '' : ` plus ${mostMsPerMember} ms per member`
-    const title = `${measure}${factor}${extra}, with ${when.join(' ') || 'any conditions'}`
-    if (applies[index]) return `Accepted: ${title}. ${reason}`
-    return `No longer applies: ${title}. Its witness is not worse, so remove the trade.`
+/** The mean of each measure in both versions, and in how many scenarios it changed by more than its threshold. */
+export function meansText(pairs: readonly Pair[]): string {
+  const measures = new Set(pairs.flatMap(({ base, build }) => Object.keys({ ...base, ...build })))
+  const rows = [...measures].toSorted().flatMap((name) => {
+    const losses = pairs.flatMap((pair) => lossOf(name, pair) ?? [])
+    const means = (['base', 'build'] as const).map((side) => meanOf(name, pairs, (pair) => pair[side][name] ?? 0))
+    if (!means.some((mean) => mean > 0)) return []
+    const counts = [1, -1].map((sign) => `${losses.filter((loss) => Math.sign(loss) === sign).length || '-'}`)
+    return row(name, ...means.map((mean) => numberText(mean) + (isTime(name) ? ' ms' : '')), ...counts)
   })
-  return ['', ...lines].join('\n')
+  return [row('Mean per scenario', 'base', 'build', 'worse in', 'better in'), ...rows].join('\n')
 }
 
 export function pairText(pair: Pair): string {

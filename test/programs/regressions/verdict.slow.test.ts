@@ -7,7 +7,7 @@ import { judge } from './verdict.ts'
 const SCENARIOS = Array.from({ length: 200 }, (_, index) => draw(2 * index + 1))
 
 /** `measures(run)` stands for a simulation. */
-function verdictOn(measures, hasTime = true, trades = []) {
+function verdictOn(measures, hasTime = true) {
   const pairOf = ({ seed, repeat }) => {
     const conditions = SCENARIOS[seed]
     const run = (isBuild) => measures({ ...conditions, seed, repeat, isBuild, dice: new Dice(seed, repeat, +isBuild) })
@@ -16,15 +16,14 @@ function verdictOn(measures, hasTime = true, trades = []) {
   const pairs = SCENARIOS.map((_, seed) => pairOf({ seed, repeat: 0 }))
   return judge(
     pairs,
-    trades,
     async (jobs) => jobs.map(pairOf),
     () => hasTime,
   )
 }
 
 /** Returns each finding as its traits, or its only seed. */
-async function compare(measures, trades = []) {
-  const { findings } = await verdictOn(measures, true, trades)
+async function compare(measures) {
+  const { findings } = await verdictOn(measures)
   return findings.map(({ traits, worst }) => traits?.map(({ text }) => text).toSorted() ?? worst[0].pair.seed)
 }
 
@@ -72,14 +71,6 @@ describe('A comparison', { timeout: 60_000 }, () => {
     expect(await fails(({ seed, isBuild }) => seed === 8 || (seed === 7 && isBuild))).toEqual([7])
   })
 
-  it('accepts a trade only for its measure and under its conditions', async () => {
-    const trades = [{ measure: 'gaps', when: ['thread=true', 'ending=leave'] }]
-    const worse = (measure, test) => compare((run) => ({ [measure]: run.isBuild && test(run) ? 5 : 0 }), trades)
-    expect(await worse('gaps', ({ thread, ending }) => thread && ending === 'leave')).toEqual([])
-    expect(await worse('gaps', ({ thread }) => thread)).toEqual([['thread=true']])
-    expect(await worse('lost messages', ({ thread, ending }) => thread && ending === 'leave')).toHaveLength(1)
-  })
-
   it.each(['packets', 'time to join'])('judges %s by the mean, although single runs rise by more', async (measure) => {
     const rise = (factor) =>
       compare(({ seed, repeat, isBuild }) => ({
@@ -87,31 +78,6 @@ describe('A comparison', { timeout: 60_000 }, () => {
       }))
     expect(await rise(1.12)).toEqual([])
     expect(await rise(1.4)).toEqual([[]])
-  })
-
-  it('accepts a trade only up to its factor', async () => {
-    const measure = 'packets of a mass leave'
-    const trades = [{ measure, when: ['second=mass-leave'], mostFactor: 3 }]
-    const rise = (factor) =>
-      compare(
-        ({ second, isBuild, repeat }) => ({
-          [measure]: second === 'mass-leave' ? 1000 * (isBuild ? factor + (repeat % 2 ? -0.3 : 0.3) : 1) : 0,
-        }),
-        trades,
-      )
-    expect(await rise(2.9)).toEqual([])
-    expect(await rise(3.1)).toEqual([['second=mass-leave']])
-  })
-
-  it('accepts a trade only up to its time per member', async () => {
-    const trades = [{ measure: 'time to join', when: ['uplink=1mbit'], mostMsPerMember: 300 }]
-    const rise = (ms) =>
-      compare(
-        ({ uplink, members, isBuild }) => ({ 'time to join': 50 + (isBuild && uplink === '1mbit' ? ms * members : 0) }),
-        trades,
-      )
-    expect(await rise(300)).toEqual([])
-    expect(await rise(301)).toEqual([['uplink=1mbit']])
   })
 
   it('counts the suspects for which it had no time', async () => {

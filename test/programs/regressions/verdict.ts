@@ -5,7 +5,6 @@ import type { Job, Pair } from './pairs.ts'
 import { rankSumTest, signedRankTest } from './statistics.ts'
 import { type Change, type Suspect, suspectsOf } from './suspects.ts'
 import { isTolerated, lossOf } from './thresholds.ts'
-import { accepts, covers, type Trade } from './trades.ts'
 
 /** Plays each job on both versions. */
 export type Replay = (jobs: readonly Job[]) => Promise<readonly Pair[]>
@@ -39,25 +38,19 @@ const RECURRING = 1 / 3
  * Screens the strongest suspect of each measure first, then the second, and so on while there is time. Those that
  * remain are always tested.
  */
-export async function judge(
-  pairs: readonly Pair[],
-  trades: readonly Trade[],
-  replay: Replay,
-  hasTime: () => boolean,
-): Promise<Verdict> {
+export async function judge(pairs: readonly Pair[], replay: Replay, hasTime: () => boolean): Promise<Verdict> {
   const measures = new Set(pairs.flatMap(({ base, build }) => Object.keys({ ...base, ...build })))
   const findings: Finding[] = []
   const suspects: (Suspect & { readonly rank: number })[] = []
   for (const measure of measures) {
-    const open = pairs.filter((pair) => !accepts(trades, measure, [pair]))
-    const failure = await newFailure(measure, open, replay)
+    const failure = await newFailure(measure, pairs, replay)
     if (failure !== undefined) findings.push(failure)
-    else suspects.push(...suspectsOf(open, measure).map((suspect, rank) => ({ ...suspect, rank })))
+    else suspects.push(...suspectsOf(pairs, measure).map((suspect, rank) => ({ ...suspect, rank })))
   }
   const screened: Finding[] = []
   let unexamined = 0
   for (const suspect of suspects.toSorted((one, other) => one.rank - other.rank || other.score - one.score)) {
-    if (isEvident(suspect, trades, FALSE_ALARM / 2 / measures.size)) {
+    if (isEvident(suspect, FALSE_ALARM / 2 / measures.size)) {
       findings.push({ ...suspect, worst: suspect.changes.slice(0, WITNESSES) })
     } else if (!hasTime()) unexamined++
     else {
@@ -66,7 +59,7 @@ export async function judge(
     }
   }
   const level = FALSE_ALARM / 2 / screened.length
-  const confirmed = await Promise.all(screened.map((finding) => isConfirmed(finding, trades, level, replay)))
+  const confirmed = await Promise.all(screened.map((finding) => isConfirmed(finding, level, replay)))
   return { findings: [...findings, ...screened.filter((_, index) => confirmed[index])], unexamined }
 }
 
@@ -83,14 +76,12 @@ async function newFailure(measure: string, pairs: readonly Pair[], replay: Repla
 }
 
 /** Whether the first runs suffice, after a Bonferroni correction for all groups that the search could have found. */
-function isEvident({ measure, traits = [], changes }: Suspect, trades: readonly Trade[], level: number): boolean {
-  // Under a trade, only the runs beyond its limits are left, and those are no fair sample.
-  const fair = changes.filter(({ pair }) => !trades.some((trade) => covers(trade, measure, pair.conditions)))
-  const pairs = fair.map(({ pair }) => pair)
+function isEvident({ measure, traits = [], changes }: Suspect, level: number): boolean {
+  const pairs = changes.map(({ pair }) => pair)
   if (isTolerated(measure, pairs)) return false
   const groups = traits.reduce((count, _, index) => (count * (TRAITS.length - index)) / (index + 1), 1)
   // Each size of group gets half of the level that the smaller sizes have left.
-  return groups * signedRankTest(fair.map(({ loss }) => loss)) <= level / 2 ** (traits.length + 1)
+  return groups * signedRankTest(changes.map(({ loss }) => loss)) <= level / 2 ** (traits.length + 1)
 }
 
 /** The worst scenarios that keep a good part of their loss in one replay. Most of the noise ends here. */
@@ -103,12 +94,7 @@ async function witnesses({ measure, changes }: Suspect, replay: Replay): Promise
 }
 
 /** Tests only on further replays, since the earlier runs have picked the scenarios. */
-async function isConfirmed(
-  { measure, worst }: Finding,
-  trades: readonly Trade[],
-  level: number,
-  replay: Replay,
-): Promise<boolean> {
+async function isConfirmed({ measure, worst }: Finding, level: number, replay: Replay): Promise<boolean> {
   const runs: Pair[] = []
   for (let size = 1; size <= MOST_REPEATS; size++) {
     runs.push(...(await replay(worst.map(({ pair }) => ({ seed: pair.seed, repeat: 1 + size })))))
@@ -117,8 +103,7 @@ async function isConfirmed(
       return own.flatMap(({ base }) => own.filter((run) => (lossOf(measure, { ...run, base }) ?? 0) > RECURRING * loss))
     })
     const chance = rankSumTest(worse.length, size, worst.length)
-    const counts = !isTolerated(measure, runs) && !accepts(trades, measure, runs)
-    if (counts && LOOKS.includes(size) && chance <= level / LOOKS.length) return true
+    if (!isTolerated(measure, runs) && LOOKS.includes(size) && chance <= level / LOOKS.length) return true
     if (worse.length === 0 || (size > 1 && chance > DROPPED)) return false
   }
   return false

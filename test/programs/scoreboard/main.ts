@@ -1,13 +1,13 @@
 /**
- * Scores the pools of two versions in simulated situations: `node dist/test/programs/scoreboard/main.js`.
- * The exit status is 1 if a row loses over 0.5 points more than the base, or has over twice its p99 plus 50 ms.
+ * Scores the pools of two versions in simulated situations: `npm run scoreboard -- [FLAG...]`.
+ * It ends with the rows that are worse: each loses over 0.5 points more than the base, or has over twice its p99 plus 50 ms.
  *
  * A cell is "lost calls in % / p99 of the successful calls in ms", over all seeds. "off" is the share of the calls that
  * would have to move to match the weights, and "gets" is the share of the faulty backend, both in %.
  *
  * --base VERSION    A release, a built folder or `current`. Default: the last release.
  * --build VERSION   The same. Default: current.
- * --seeds A,B       Default: 1,2,3. Judge a change on seeds that it was not tuned on.
+ * --seeds A,B       Default: 1. More take longer, and have less noise. Judge a change on seeds that it was not tuned on.
  * --rows PATTERN    Only the rows whose titles match this regular expression.
  * --cache FOLDER    Where results are kept until a version or this program changes. Default: in git's directory.
  */
@@ -17,7 +17,7 @@ import { parseArgs } from 'node:util'
 import { folderOf, LAST_RELEASE, loadFrom } from '../../compatibility/builds.ts'
 import { ResultCache } from '../../compatibility/result-cache.ts'
 import { storeFolder } from '../../compatibility/store.ts'
-import { judge, positiveInteger } from '../bench/program.ts'
+import { positiveInteger } from '../bench/program.ts'
 import { printHeader, printRow } from '../bench/topics/table.ts'
 import { type Call, play } from './play.ts'
 import { cellOf, regressions, scoreOf } from './score.ts'
@@ -47,7 +47,7 @@ const { values } = parseArgs({
   options: {
     base: { type: 'string', default: LAST_RELEASE },
     build: { type: 'string', default: 'current' },
-    seeds: { type: 'string', default: '1,2,3' },
+    seeds: { type: 'string', default: '1' },
     rows: { type: 'string', default: '' },
     cache: { type: 'string' },
   },
@@ -66,5 +66,6 @@ for (const row of rows) {
   printRow(row, cellOf(SITUATIONS[row], base), cellOf(SITUATIONS[row], build))
   worse.push(...regressions(scoreOf(base), scoreOf(build)).map((how) => `"${row}" ${how}.`))
 }
-console.log(['', ...worse].join('\n'))
-judge(`on the seeds ${seeds.join(', ')}, no row is worse than in ${values.base}`, worse.length === 0)
+const verdict = worse.length === 0 ? 'no row is' : 'these rows are'
+console.log(`\nOn the seeds ${seeds.join(', ')}, ${verdict} worse than in ${values.base}.`)
+for (const line of worse) console.log(line)
