@@ -4,6 +4,15 @@ import { isError, isPlainObject } from './input/realm.ts'
 
 /** How many errors within an error are shown. */
 const MAX_NESTED = 20
+/** Far more than any client nests. Causes can form a cycle. */
+const MAX_ABORT_ERRORS = 1024
+/** Those of the platform and most clients, of axios, of the OpenAI and Anthropic clients, and of Elasticsearch's. */
+const ABORT_NAMES: ReadonlySet<unknown> = new Set([
+  'AbortError',
+  'CanceledError',
+  'APIUserAbortError',
+  'RequestAbortedError',
+])
 /** The messages of these errors already say as much of their cause as is safe to print. */
 const OWN_CODE = /^(?:ROLLCALL|SIMULATION)_/
 
@@ -55,6 +64,33 @@ export function outerText(thrown: unknown): string {
 /** What was thrown, and then the errors within it. */
 export function errorChain(thrown: unknown): readonly unknown[] {
   return [thrown, ...nestedErrors(thrown).nested.keys()]
+}
+
+/** Whether each innermost error of what was thrown is that reason of a signal, or an abort error that gives no reason. */
+export function isOnlyAbort(thrown: unknown, reason: unknown): boolean {
+  const errors = [thrown]
+  for (const error of errors) {
+    if (error === reason) continue
+    const within = readOr(() => causesOf(error), [])
+    if (errors.length + within.length > MAX_ABORT_ERRORS || (within.length === 0 && !hasAbortName(error))) return false
+    errors.push(...within)
+  }
+  return true
+}
+
+/** Unlike {@link errorsWithin}, also those of plain data and of this library's errors. */
+function causesOf(outer: unknown): readonly unknown[] {
+  const { cause, errors, error, suppressed } = outer as Readonly<Record<string, unknown>>
+  return [
+    ...(cause === undefined || cause === null ? [] : [cause]),
+    ...(Array.isArray(errors) ? errors : []),
+    ...(suppressed === undefined ? [] : [error, suppressed]),
+  ]
+}
+
+/** Some clients name only the class. */
+function hasAbortName(error: unknown): boolean {
+  return [error, fieldOf(error, 'constructor')].some((named) => ABORT_NAMES.has(fieldOf(named, 'name')))
 }
 
 /** The message of one error, or else its code. Plain data without a message is shown whole. */

@@ -39,6 +39,8 @@ export interface LeaseRequest extends LeaseAddress {
   readonly fingerprint: string
   /** Of a poll: the sender only wants to know the holder. */
   readonly isWatching?: boolean | undefined
+  /** Of a poll: the sender has a job, and its previous ballot has reached a majority. */
+  readonly hasJob?: boolean | undefined
 }
 
 /** The latest term that a voter knows of. */
@@ -64,6 +66,8 @@ export interface LeaseReply extends LeaseAddress {
   readonly waitMs: number
   /** The latest term that the voter knows of. */
   readonly holder?: HolderReport | undefined
+  /** Another member has recently polled with `hasJob`. */
+  readonly isWanted?: boolean | undefined
 }
 
 /** Tells a refused candidate that the vote has been returned early, or that a new term has begun. */
@@ -83,16 +87,16 @@ export const LEASE_BODIES: Bodies<LeaseMessage['kind']> = {
   'lease-request': {
     number: 19,
     width: (sender, message) =>
-      addressWidth(sender, message) + BALLOT_WIDTH + ID_WIDTH + (message.isWatching === true ? BYTE_WIDTH : 0),
-    fields: (sender, { round, action, token, fingerprint, isWatching, ...address }) => [
-      ...addressFields(sender, address),
+      addressWidth(sender, message) + BALLOT_WIDTH + ID_WIDTH + BYTE_WIDTH * roleFields(message).length,
+    fields: (sender, { round, action, token, fingerprint, ...rest }) => [
+      ...addressFields(sender, rest),
       round,
       ACTIONS.indexOf(action),
       token,
       idBytes(fingerprint),
-      ...(isWatching === true ? [true] : []),
+      ...roleFields(rest),
     ],
-    read: ([, instance, lease, round, index, token, hash, watches]) => {
+    read: ([, instance, lease, round, index, token, hash, watches, hasJob]) => {
       const address = readAddress(instance, lease)
       const action = isUint32(index) ? ACTIONS[index] : undefined
       const fingerprint = idOf(hash)
@@ -107,26 +111,28 @@ export const LEASE_BODIES: Bodies<LeaseMessage['kind']> = {
           token,
           fingerprint,
           ...(watches === true && { isWatching: true }),
+          ...(hasJob === true && { hasJob }),
         }
       )
     },
   },
   'lease-reply': {
     number: 20,
-    width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + UINT32_WIDTH + holderWidth(message),
-    fields: (sender, { round, verdict, token, waitMs, holder, ...address }) => [
+    width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + UINT32_WIDTH + hintsWidth(message),
+    fields: (sender, { round, verdict, token, waitMs, holder, isWanted, ...address }) => [
       ...addressFields(sender, address),
       round,
       VERDICTS.indexOf(verdict),
       token,
       waitMs,
-      ...holderFields(holder),
+      ...(isWanted === true ? [holderFields(holder)[0] ?? null, true] : holderFields(holder)),
     ],
-    read: ([, instance, lease, round, index, token, waitMs, holder]) => {
+    read: ([, instance, lease, round, index, token, waitMs, holder, isWanted]) => {
       const address = readAddress(instance, lease)
       const verdict = isUint32(index) ? VERDICTS[index] : undefined
       if (verdict === undefined || !isUint32(waitMs) || !isSafeUint(round) || !isSafeUint(token)) return undefined
-      return address && { kind: 'lease-reply', ...address, round, verdict, token, waitMs, ...readHolder(holder) }
+      const hints = { ...readHolder(holder), ...(isWanted === true && { isWanted }) }
+      return address && { kind: 'lease-reply', ...address, round, verdict, token, waitMs, ...hints }
     },
   },
   'lease-vacancy': {
@@ -146,6 +152,15 @@ function addressWidth(sender: string, { lease }: LeaseAddress): number {
 
 function addressFields(sender: string, { targetInstance, lease }: LeaseAddress): Fields {
   return [sender, idBytes(targetInstance), lease]
+}
+
+function roleFields({ isWatching = false, hasJob }: Pick<LeaseRequest, 'isWatching' | 'hasJob'>): Fields {
+  if (hasJob === true) return [isWatching, true]
+  return isWatching ? [true] : []
+}
+
+function hintsWidth(reply: LeaseReply): number {
+  return reply.isWanted === true ? Math.max(holderWidth(reply), BYTE_WIDTH) + BYTE_WIDTH : holderWidth(reply)
 }
 
 function holderWidth({ holder }: Pick<LeaseReply, 'holder'>): number {

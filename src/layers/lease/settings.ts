@@ -67,6 +67,11 @@ export function isCandidate({ candidate }: WithText<LeaseOptions>): boolean {
   return trueOrFalse(candidate) !== false
 }
 
+/** Whether the service has said that it uses the lease, as one that polls `token` can. */
+export function declaresJob({ candidate }: WithText<LeaseOptions>): boolean {
+  return trueOrFalse(candidate) === true
+}
+
 export function majorityOf({ voters }: LeaseSettings): number {
   return Math.floor(voters.length / 2) + 1
 }

@@ -13,6 +13,9 @@ const WAITERS_LIMIT = 8
 /** Those beyond it learn of a new holder at their next poll. */
 const FOLLOWERS_LIMIT = 1024
 
+/** One would do, but it may withdraw before the others poll again. */
+const JOBS_LIMIT = 8
+
 export interface VoterContext {
   readonly settings: LeaseSettings
   /** This member's own, which also takes the reports of other voters. */
@@ -45,6 +48,8 @@ export class Voter {
   readonly #waiters = new BoundedMap<string, Instance>(WAITERS_LIMIT)
   /** Those who have polled, and are told of each new term. Key: name. */
   readonly #followers = new BoundedMap<string, Poller>(FOLLOWERS_LIMIT)
+  /** The latest candidates that have polled with a job. Key: name. Value: when. */
+  readonly #jobs = new BoundedMap<string, number>(JOBS_LIMIT)
   /** Only what the holder itself has sent is passed on: a report of a report would gain its time in transit. */
   readonly #witnessed: HolderHint
   #vote: Vote | undefined
@@ -89,6 +94,7 @@ export class Voter {
     if (own !== undefined && request.round < own.request.round) return
     if (own?.isReturned && request.round === own.request.round) return
     this.#track(candidate, request, now)
+    this.#trackJob(candidate, request, now)
     if (request.action !== 'release') this.#reply(candidate, request, this.#decide(candidate, request, own, now), now)
     else if (own !== undefined) this.#takeBack(own, now)
   }
@@ -111,6 +117,18 @@ export class Voter {
       for (const hint of hints) hint.take({ name, token, remainingMs: Infinity }, now)
     }
     if (action !== 'poll') this.#tellFollowers(now)
+  }
+
+  /** A candidate waits with its job until it polls without one, or holds the lease. */
+  #trackJob({ name }: Claim, { action, hasJob }: LeaseRequest, now: number): void {
+    if (action === 'poll' || action === 'renew') this.#jobs.delete(name)
+    if (hasJob === true) this.#jobs.set(name, now)
+  }
+
+  #isWantedByOther(name: string, now: number): boolean {
+    const { leaseMs } = this.#context.settings
+    for (const [other, polledAt] of this.#jobs) if (other !== name && now - polledAt < leaseMs) return true
+    return false
   }
 
   /** Tells them once that a term has begun, and once that it has been released. */
@@ -168,7 +186,7 @@ export class Voter {
 
   #reply(
     { name, instance }: Life,
-    { lease, round, isWatching }: LeaseRequest,
+    { lease, round, isWatching, hasJob }: LeaseRequest,
     verdict: LeaseVerdict,
     now: number,
   ): void {
@@ -177,6 +195,7 @@ export class Voter {
     const waitMs = isWaiting ? Math.ceil(freeAt - now) : 0
     const holder = this.#witnessed.report(now)
     const token = this.#highestToken
+    const isWanted = this.#isWantedByOther(name, now)
     this.#context.send(name, {
       kind: 'lease-reply',
       targetInstance: instance,
@@ -186,9 +205,12 @@ export class Voter {
       token,
       waitMs,
       holder,
+      isWanted,
     })
     this.#waiters.delete(name)
-    if (isWaiting && isWatching !== true) this.#waiters.set(name, instance)
+    // Many candidates without a job must not displace one that has it.
+    const hasRoom = hasJob === true || !isWanted || this.#waiters.size < WAITERS_LIMIT
+    if (isWaiting && isWatching !== true && hasRoom) this.#waiters.set(name, instance)
   }
 
   #takeBack(vote: Vote, now: number): void {

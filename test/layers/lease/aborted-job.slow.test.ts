@@ -15,11 +15,16 @@ const STOPS = {
   "Node's AbortError": (signal) => once(new EventTarget(), 'never', { signal }).catch((error) => error),
   'the reason of a derived signal': (signal) => AbortSignal.any([signal]).reason,
   'three wrappers': (signal) => wrapped(wrapped({ cause: signal.reason })),
+  'an AbortError without a cause': () => new DOMException('aborted', 'AbortError'),
+  "axios's CanceledError, wrapped": () => wrapped(Object.assign(new Error('canceled'), { name: 'CanceledError' })),
+  'the error of Promise.any()': ({ reason }) => new AggregateError([wrapped(reason), AbortSignal.abort().reason]),
 }
 
 const FAILURES = {
   'another error': () => FAILURE,
-  'an AbortError without a cause': () => new DOMException('aborted', 'AbortError'),
+  'an AbortError for a deadline of its own': () =>
+    Object.assign(wrapped(new DOMException('too late', 'TimeoutError')), { name: 'AbortError' }),
+  'an empty aggregate': () => new AggregateError([]),
   'a copy of the reason': ({ reason }) => Object.assign(new Error(reason.message), reason),
   'an aggregate': ({ reason }) => new AggregateError([reason, FAILURE]),
   'an aggregate with the reason as its cause': ({ reason }) => new AggregateError([FAILURE], '', { cause: reason }),
@@ -73,6 +78,13 @@ describe.each([false, true])('With thread: %s, a job', (thread) => {
   it.each(Object.entries(FAILURES))('has failed if it rejects with %s', async (_, errorOf) => {
     const { sim, lease } = await holding(rejectingWith(errorOf))
     void lease.release()
+    await expect(sim.run(1000)).rejects.toThrow(/^uncaught/)
+  })
+
+  it('has failed if it rejects with an abort error during its term', async () => {
+    let fail
+    const { sim } = await holding(() => new Promise((_, reject) => (fail = reject)))
+    fail(AbortSignal.abort().reason)
     await expect(sim.run(1000)).rejects.toThrow(/^uncaught/)
   })
 
