@@ -1,4 +1,4 @@
-/** The recipes that need no other package, run as entry files. test/readme/recipes.test.ts checks the text of all. */
+/** The recipes that need no other package, run as entry files. */
 import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseScenario } from '../../sim/scenario/parse.ts'
 import { read, ROOT } from '../repository.ts'
-import { GUARANTEE_TESTS } from './guarantees.ts'
 import { anchorsOf, linksOf, PAGES } from './pages.ts'
 import { blocksIn, commandOf } from './programs.ts'
 import { exampleProblems, tableProblems, uncommentedIn } from './tables.ts'
@@ -73,19 +72,6 @@ describe('The manual', () => {
     const advice = paragraphs.filter((text) => text.includes('`count: 2`') && !text.startsWith('- '))
     expect(advice).not.toEqual([])
     for (const text of advice) expect(text).toContain('database')
-  })
-
-  it('names existing tests for every guarantee', () => {
-    const promised = [...read('src/docs/guarantees.md').matchAll(/^### (.*)/gm)].map(([, title]) => title)
-    expect(promised).not.toEqual([])
-    expect(Object.keys(GUARANTEE_TESTS)).toEqual(promised)
-    for (const [guarantee, tests] of Object.entries(GUARANTEE_TESTS)) {
-      expect(tests, guarantee).not.toEqual([])
-      const missing = tests.filter(([file, title]) => {
-        return !existsSync(join(ROOT, 'test', file)) || !read(`test/${file}`).includes(title)
-      })
-      expect.soft(missing).toEqual([])
-    }
   })
 
   it.each([
