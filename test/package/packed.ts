@@ -1,8 +1,9 @@
 /** The package as npm would publish it, and the commands that a user runs on it. Nothing here needs the network. */
 import { execFile } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { assertFreshBuild } from '../fresh-build.ts'
 import { ROOT } from '../repository.ts'
 
 /** What npm and Node may take before a test fails, on a slow machine. */
@@ -55,7 +56,7 @@ export interface Tarball {
 
 /** Packs what the last build left in `dist`. */
 export async function pack(into: string, root: string = ROOT): Promise<Tarball> {
-  if (!existsSync(join(root, 'dist/src/index.js'))) throw new Error('There is nothing to pack: `npm run build` comes first')
+  if (root === ROOT) assertFreshBuild()
   const printed = await output(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', into)
   const [packed] = JSON.parse(printed) as readonly Packed[]
   if (packed === undefined) throw new Error(`npm packed nothing: ${printed}`)

@@ -10,6 +10,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { promisify } from 'node:util'
 import { expect } from 'vitest'
+import { assertFreshBuild } from '../fresh-build.ts'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
 
 /** Far more than any of them takes: one that hangs is ended. */
@@ -55,6 +56,7 @@ export function steady(text: string): string {
 
 /** The README with what its programs print now; where that is the same, not even a port changes. */
 export async function withOutputs(markdown: string): Promise<string> {
+  assertFreshBuild()
   const blocks = blocksIn(markdown)
   const outputs = await Promise.all(blocks.map(async (block, index) => {
     const [shown, command] = [blocks[index + 1], commandOf(block)]

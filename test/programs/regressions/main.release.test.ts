@@ -21,9 +21,9 @@ function slowToLeave() {
     cpSync(join(ROOT, path), join(folder, path), { recursive: true })
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
   appendFileSync(
-    join(folder, 'dist/src/index.js'),
+    join(folder, 'dist/sim/index.js'),
     `
-    import { Cluster as Planted } from './index.js'
+    import { Cluster as Planted } from '../src/index.js'
     const { leave } = Planted.prototype
     Planted.prototype.leave = async function (options) {
       await this.waitFor(() => false, { timeoutMs: 2000 }).catch(() => {})

@@ -8,10 +8,12 @@ import { runProgram } from '../../../src/cli/program.ts'
 import type { Examined } from '../../../sim/cli/worlds.ts'
 import type { Job } from '../../../sim/search/scenarios.ts'
 import type { FailureKind } from '../../../sim/play/report.ts'
+import { assertFreshBuild } from '../../fresh-build.ts'
 import { ROOT } from '../../repository.ts'
 
 /** A built module, as worker threads and other processes load JavaScript alone. */
 export function built(path: string): URL {
+  assertFreshBuild({ testPrograms: path.startsWith('test/') })
   return pathToFileURL(join(ROOT, 'dist', path))
 }
 
