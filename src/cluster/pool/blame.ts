@@ -49,6 +49,11 @@ export function isUnanswered({ ending, error }: Failure): boolean {
   return errorChain(error).some((each) => isTimeoutError(each) || NO_REPLY.has(fieldOf(each, 'code')))
 }
 
+/** Whether nothing listens at the peer's port. A process that is only busy refuses no connection. */
+export function isRefused({ error }: Failure): boolean {
+  return errorChain(error).some((each) => fieldOf(each, 'code') === 'ECONNREFUSED')
+}
+
 function isTimeoutError(error: unknown): boolean {
   return fieldOf(error, 'name') === 'TimeoutError'
 }

@@ -1,17 +1,18 @@
 /** Tells the operator about a peer that is set aside although its member answers, which no event would show. */
 import type { Member } from '../../client/member.ts'
 import type { Warnings } from '../../runtime/warnings.ts'
-import type { Surroundings } from '../../surroundings.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
 import type { Failure } from './attempt.ts'
-import { isUnanswered } from './blame.ts'
+import { isRefused, isUnanswered } from './blame.ts'
 import { setAsideWarning, type Target } from './errors.ts'
 import type { PoolPeer } from './types.ts'
 
 export interface ReportContext {
-  readonly surroundings: Pick<Surroundings, 'now'>
+  readonly surroundings: Pick<Surroundings, 'now' | 'timer'>
   readonly warnings: Pick<Warnings, 'warn'>
   /** Probes a member, and resolves with whether it has answered. */
   readonly answersProbe: (name: string) => Promise<boolean>
+  readonly probeDelayMs: (name: string) => number
 }
 
 interface Reported extends Target {
@@ -31,6 +32,7 @@ export class SetAsideReport {
   readonly #peer: Reported
   /** Undefined while the peer is healthy. */
   #outage: Outage | undefined
+  #nextProbe: Timer | undefined
 
   constructor(context: ReportContext, peer: Reported) {
     this.#context = context
@@ -46,7 +48,7 @@ export class SetAsideReport {
   onBackoff(failure: Failure): void {
     this.#outage ??= { since: this.#context.surroundings.now(), latest: failure, hasAnswered: false }
     this.#outage.latest = failure
-    void this.#probe()
+    this.#probeSoon(failure)
   }
 
   /** Of any other try. */
@@ -61,7 +63,7 @@ export class SetAsideReport {
     if (this.#outage === undefined) return
     this.#outage.latest = failure ?? this.#outage.latest
     if (this.#outage.hasAnswered) this.remind()
-    else void this.#probe()
+    else this.#probeSoon(this.#outage.latest)
   }
 
   remind(): void {
@@ -82,10 +84,24 @@ export class SetAsideReport {
   /** The peer has recovered, or gone. */
   cancel(): void {
     this.#outage = undefined
+    this.#cancelProbe()
+  }
+
+  #probeSoon(failure: Failure): void {
+    const { surroundings, probeDelayMs } = this.#context
+    const delayMs = isRefused(failure) ? 0 : probeDelayMs(this.#peer.name)
+    if (delayMs === 0) void this.#probe()
+    else this.#nextProbe ??= surroundings.timer(delayMs, () => void this.#probe(), { unref: true })
+  }
+
+  #cancelProbe(): void {
+    this.#nextProbe?.cancel()
+    this.#nextProbe = undefined
   }
 
   /** The probe also speeds up the removal of a dead peer. */
   async #probe(): Promise<void> {
+    this.#cancelProbe()
     const hasAnswered = await this.#context.answersProbe(this.#peer.name)
     if (this.#outage !== undefined) this.#outage.hasAnswered = hasAnswered
     this.remind()
