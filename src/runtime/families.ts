@@ -62,5 +62,11 @@ function firstOf(addresses: Addresses, families: readonly Family[]): string {
 
 function literalFamilies({ seeds, advertise }: HostOptions): readonly Family[] {
   const hosts = [advertise.host ?? '', ...(seeds === 'dynamic' ? [] : seeds.map(({ host }) => host))]
-  return hosts.filter(isLiteral).map((host) => (MAPPED.test(host) ? 'IPv4' : familyOf(host)))
+  return hosts.flatMap((host) => literalFamily(host) ?? [])
+}
+
+/** Undefined for a name. */
+export function literalFamily(host: string): Family | undefined {
+  if (!isLiteral(host)) return undefined
+  return MAPPED.test(host) ? 'IPv4' : familyOf(host)
 }

@@ -14,7 +14,7 @@ const SEND_FAILURES: Readonly<Record<string, string>> = {
   ENETUNREACH: 'this machine has no route there; check the address and the routes',
   EHOSTUNREACH:
     'this machine has no route there, or macOS denies access to the local network; check the address and the routes, and on macOS the Local Network permission of the program, terminal or editor',
-  EINVAL: `the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change. Otherwise ${BLACKHOLE}`,
+  EINVAL: `the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change. Without keys, also set sealing: "accept". Otherwise ${BLACKHOLE}`,
   EMSGSIZE: 'they are too large for the network interface; check its MTU and the option mtu',
   ENOBUFS: 'the send buffer is full; send less',
   ERR_ACCESS_DENIED: ALLOW_NET,

@@ -2,7 +2,18 @@ import { expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { ORDINARY_KEY } from '../ordinary.ts'
 import { builtSurroundings } from '../thread/built-thread.ts'
-import { addKey, ALL, KEY, LOCAL_ROWS, LOOPBACK, NO_SEED, requireKey, titled, tryStart } from './start-table.ts'
+import {
+  addKey,
+  ADDRESS,
+  ALL,
+  KEY,
+  LOCAL_ROWS,
+  LOOPBACK,
+  NO_SEED,
+  requireKey,
+  titled,
+  tryStart,
+} from './start-table.ts'
 
 const values = (name, ...given) => [{}, ...given.map((value) => ({ [name]: value }))]
 
@@ -22,13 +33,14 @@ it('lets no combination of options run open or alone by omission, and refuses no
     const { outcome, sealing } = await tryStart(options)
     const { host, port, advertise, seeds, seedsFile, observe } = options
     const isOpen = sealing === 'accept' && options.sealing === undefined
-    const hasSeeds = typeof seeds === 'function' || seeds?.length > 0 || seedsFile !== undefined
+    const hasSeeds = typeof seeds === 'function' || seeds?.length > 0
     const isLocal = (seeds === LOOPBACK || (!hasSeeds && port === 0)) && !seedsFile && !advertise
     const bound = { localhost: LOOPBACK, 'api.internal': '10.0.0.9' }[host] ?? host
     const wanted = bound ?? (isOpen && isLocal ? LOOPBACK : ALL)
     const isOnNetwork = wanted !== LOOPBACK && wanted !== '::1'
     const isAlone = !hasSeeds && (observe || (isOnNetwork && port !== 0 && !Array.isArray(seeds)))
-    const expected = isOpen && isOnNetwork ? KEY : isAlone ? NO_SEED : wanted
+    const isApart = wanted === '::1' && seeds === LOOPBACK && !seedsFile && !advertise
+    const expected = isOpen && isOnNetwork ? KEY : isAlone ? NO_SEED : isApart ? ADDRESS : wanted
     if (outcome !== expected) expect({ options, outcome }).toEqual({ options, outcome: expected })
   }
   expect(all).toHaveLength(6048)

@@ -4,6 +4,7 @@ import { FakeSurroundings } from '../cluster/fakes.ts'
 import { ORDINARY_KEY as keys } from '../ordinary.ts'
 
 export const [KEY, NO_SEED, OPTIONS] = ['ROLLCALL_KEY', 'ROLLCALL_NO_SEED', 'ROLLCALL_OPTIONS']
+export const ADDRESS = 'ROLLCALL_ADDRESS'
 export const [LOOPBACK, ALL] = ['127.0.0.1', '0.0.0.0']
 
 export const NAMES = {
@@ -18,6 +19,7 @@ export const addKey = (cluster) => cluster.keys.add(keys)
 export const requireKey = (cluster) => (addKey(cluster), cluster.keys.setSealing('require'))
 
 const seeds = '10.0.0.1'
+const OWN = '10.0.0.9'
 const saved = { cluster: 'shop', seedsFile: 'peers.json' }
 
 /** These send to loopback at most, so they can run on real sockets too. */
@@ -56,10 +58,11 @@ export const ROWS = [
   [{ ...saved, port: 0 }, KEY],
   [{ seeds: LOOPBACK, advertise: { host: '10.0.0.9' } }, KEY],
   ...[ALL, '::', '10.0.0.9', 'fd00::9', 'api.internal', '127.example'].map((host) => [{ host, seeds: LOOPBACK }, KEY]),
-  ...[LOOPBACK, '127.0.0.2:7001', '[::1]:7001', 'localhost:7001', 'LOCALHOST.', 'api.localhost'].map((seed) => [
-    { seeds: seed },
-    LOOPBACK,
-  ]),
+  ...[LOOPBACK, '127.0.0.2:7001', '[::1]:7001, 127.0.0.1', 'localhost:7001', 'LOCALHOST.', 'api.localhost'].map(
+    (seed) => [{ seeds: seed }, LOOPBACK],
+  ),
+  [{ seeds: '[::1]:7001, [::1]:7002' }, '::1'],
+  [{ seeds: 'fd00::1' }, KEY],
   [{ seeds: LOOPBACK, host: '' }, LOOPBACK],
   [{ seeds: LOOPBACK, observe: true }, LOOPBACK],
   [{ seeds: LOOPBACK, advertise: { host: 'localhost' } }, LOOPBACK],
@@ -91,8 +94,29 @@ export const ROWS = [
   [{ keys, seeds: [] }, ALL],
   [{ keys, seeds: () => [] }, ALL],
   [{ keys, port: 0 }, ALL],
-  [{ keys, ...saved }, ALL],
+  [{ keys, ...saved }, NO_SEED],
+  [{ keys, ...saved, seeds: '' }, NO_SEED],
+  [{ keys, ...saved, seeds: [] }, ALL],
+  [{ keys, ...saved, seeds: '${SEEDS}' }, ALL],
+  [{ keys, ...saved, observe: true }, ALL],
   [{ keys, host: 'localhost' }, LOOPBACK],
+
+  // Seeds that the socket cannot reach
+  ...[LOOPBACK, 'localhost'].map((host) => [{ keys, host, seeds: '192.0.2.1, 192.0.2.2:7001' }, ADDRESS]),
+  [{ host: LOOPBACK, seeds: '192.0.2.1', observe: true }, ADDRESS],
+  [{ host: LOOPBACK, seeds: '[::1]:7001' }, ADDRESS],
+  [{ host: '::1', seeds: LOOPBACK }, ADDRESS],
+  [{ keys, host: ALL, seeds: 'fd00::1' }, ADDRESS],
+  [{ keys, seeds: 'fd00::1' }, '::'],
+  [{ keys, seeds: '[::1]:7001' }, '::'],
+  [{ keys, seeds: 'fd00::1, 192.0.2.1' }, ALL],
+  [{ keys, host: '::', seeds: '192.0.2.1' }, '::'],
+  ...['192.0.2.1, 127.0.0.1:1', '192.0.2.1, api.internal', `192.0.2.1, ${OWN}`, ALL].map((some) => [
+    { host: LOOPBACK, seeds: some },
+    LOOPBACK,
+  ]),
+  [{ host: LOOPBACK, seeds: '192.0.2.1', advertise: { host: '10.0.0.9' } }, LOOPBACK],
+  [{ host: LOOPBACK, seeds: '192.0.2.1', ...saved }, LOOPBACK],
 
   // Multicast
   [{ discover: 'machine', cluster: '' }, OPTIONS],
@@ -118,7 +142,10 @@ export async function tryStart({ before, ...options }, hasRealNetwork = true) {
     surroundings.bind = (given, handlers) => (resolve(given.host), bind(given, handlers))
   })
   const lookUp = async (host) => NAMES[host] ?? [host]
-  const cluster = new Cluster(options, Object.assign(surroundings, { hasRealNetwork, lookUp })).on('warning', () => {})
+  const cluster = new Cluster(
+    options,
+    Object.assign(surroundings, { hasRealNetwork, lookUp, owns: (host) => host === OWN }),
+  ).on('warning', () => {})
   before?.(cluster)
   let error
   const refused = cluster.start().then(
