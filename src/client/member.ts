@@ -7,7 +7,7 @@ import { forgetMetadata } from '../wire/metadata.ts'
 /** In `members()` only `alive` and `suspect`; in a `leave` event the same word as its reason. */
 export type MemberState = 'alive' | 'suspect' | LeaveReason
 
-/** A frozen snapshot of one member. `M` is the type that the user's `readMetadata` returns; without one it is `unknown`. */
+/** A frozen snapshot of one member. `M` is what `readMetadata` returns. Without that it is inferred from the option `metadata`, which a peer's need not match. */
 export interface Member<M = unknown> {
   /** Its `name` option, which is unique in the cluster. */
   readonly name: string

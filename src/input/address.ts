@@ -5,7 +5,23 @@ import { unquote } from './text.ts'
 
 const seedEntries = listOf((seed) => seed.replace(/^udp:\/\/([^/]+)\/?$/i, '$1'))
 
-export const seedList: Normalizer = (value) => seedEntries(redactCloudQueries(value))
+export const seedList: Normalizer = (value) => {
+  const list = redactCloudQueries(value)
+  return seedEntries(Array.isArray(list) ? Array.from(list, withoutUserinfo) : withoutUserinfo(list))
+}
+
+/** People do not escape a password, so it may contain the separators of a list, and reaches to the last `@`. */
+const USERINFO = [
+  String.raw`((?!udp:)[a-z][\w+.-]{0,31}://).{0,1024}@`,
+  String.raw`(udp://)?[\w.%+-]{1,256}:(?!\d+[,;|"'])\S{0,1024}@`,
+  String.raw`(udp://)?[^\s,;|"'[#/][^\s,;|]{0,1024}@`,
+]
+const WITH_USERINFO = new RegExp(String.raw`(?<=^|[\s,;|"'[])(?:${USERINFO.join('|')})`, 'gi')
+
+/** Hides the credentials of a broker's URL, which is about to be refused as an address, and quoted. */
+export function withoutUserinfo(value: unknown): unknown {
+  return typeof value === 'string' && value.includes('@') ? value.replace(WITH_USERINFO, '$1$2$3***@') : value
+}
 
 /** Whether seeds are given as text, or as an array of texts, without any entry. */
 export function isEmptySeedText(value: unknown): boolean {
@@ -15,7 +31,7 @@ export function isEmptySeedText(value: unknown): boolean {
 
 /** A host without padding, and an IPv6 address without brackets. */
 export function bareHost(value: unknown): unknown {
-  return typeof value === 'string' ? unquote(value).replace(/^\[([\da-f]*:[^\]]*)\]$/i, '$1') : value
+  return typeof value === 'string' ? withoutUserinfo(unquote(value).replace(/^\[([\da-f]*:[^\]]*)\]$/i, '$1')) : value
 }
 
 const NUMBER = /^(?:\d+|0x[\da-f]+)$/i
