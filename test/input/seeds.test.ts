@@ -138,3 +138,34 @@ it('samples both families from a long list that has one of them first', () => {
   const ipv6 = Array.from({ length: 300 }, (_, index) => `[fd00::${index + 1}]:7390`)
   expect(sampleSeeds([...ipv6, '10.0.0.1:7390'], 0).seeds).toContain('10.0.0.1:7390')
 })
+
+describe('The credentials of a refused address', () => {
+  const PLACES = {
+    'the option': (seeds) => resolveOptions({ seeds }),
+    'an array': (seed) => resolveOptions({ seeds: ['10.0.0.1', seed] }),
+    'a list': (seed) => resolveOptions({ seeds: `10.0.0.1:7390,${seed}` }),
+    'a function': (seed) => sampleSeeds([seed], 0),
+    'the option host': (host) => resolveOptions({ host }),
+    'a command': (seed) => seedsOf([seed]).map(seedOf),
+  }
+
+  it.each([
+    'nats://shop:hunter2@broker.test:6222',
+    'nats://hunter2@broker.test',
+    'redis://:hunter2@broker.test',
+    'amqp://shop:hunter2,x; y@z/#@broker.test',
+    'udp://shop:hunter2@broker.test',
+    'shop:hunter2@broker.test:6222',
+    'shop:hunter2,x@broker.test',
+    'hunter2@broker.test',
+  ])('are hidden in %s', (seed) => {
+    for (const refuse of Object.values(PLACES)) {
+      expect(() => refuse(seed)).toThrow('***@broker.test')
+      expect(() => refuse(seed)).not.toThrow('hunter2')
+    }
+  })
+
+  it('take no other seed with them, and no comment becomes a seed', () => {
+    expect(seedList('a:7001,shop:hunter2@b c #ops@example.com')).toEqual(['a:7001', '***@b', 'c'])
+  })
+})

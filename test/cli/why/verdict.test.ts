@@ -49,6 +49,12 @@ describe('A removal', () => {
     ])
   })
 
+  it('without a reply or a return may be a kill, since a firewall can drop ICMP errors', () => {
+    const { fits, text } = why('api-3', [account('api-1', removal(20_000))])
+    expect([fits[0], fits.at(-1)]).toEqual(['machine-lost', 'killed'])
+    expect(text).toContain('killed')
+  })
+
   it.each([
     [8900, ['busy']],
     [600, ['busy', 'frozen', 'waiting']],
