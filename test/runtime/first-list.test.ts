@@ -15,7 +15,9 @@ function network() {
       for (const { surroundings, host, port } of all) {
         surroundings.runTo(surroundings.nowMs + 10)
         const [transport] = surroundings.transports
-        for (const { to, bytes } of [transport?.sent, transport?.connectedSends].flatMap((sent) => sent?.splice(0) ?? [])) {
+        for (const { to, bytes } of [transport?.sent, transport?.connectedSends].flatMap(
+          (sent) => sent?.splice(0) ?? [],
+        )) {
           const receiver = all.find((each) => each.port === to.port)?.surroundings.transports[0]
           receiver?.handlers.datagram({ host: to.host === '127.0.0.1' ? to.host : host, port }, bytes)
         }
@@ -26,7 +28,10 @@ function network() {
   async function start(host, options) {
     const port = 7390 + all.length
     const surroundings = Object.assign(new FakeSurroundings(), { hasRealNetwork: true, ownHosts: [host] })
-    Object.assign(surroundings, { advertisable: (bound) => [bound === '0.0.0.0' ? host : bound], randomness: randomnessFrom(port) })
+    Object.assign(surroundings, {
+      advertisable: (bound) => [bound === '0.0.0.0' ? host : bound],
+      randomness: randomnessFrom(port),
+    })
     const cluster = new Cluster({ name: `m${port}`, port, ...options }, surroundings).on('warning', () => {})
     onTestFinished(() => cluster.close())
     all.push({ surroundings, host, port })
