@@ -19,27 +19,7 @@ export interface Break {
 export const BROKEN_EXAMPLES: readonly Break[] = []
 
 /** `contract.release.test.ts` runs them. */
-export const BROKEN_CONTRACT: readonly Break[] = [
-  {
-    step: '`stats().pools`',
-    file: 'test/contract/pool.ts',
-    before: /stats\(\)\.pools\)\.toEqual\(\{(.*)\}\)\n.*/,
-    now: 'stats().poolsByName).toEqual({ price: {$1, rejected: 0, peers: 2 } })',
-  },
-  // These tests pass the argument only to get a warning. A key that is text gives one too.
-  {
-    step: 'An argument that would be ignored is refused',
-    file: 'test/contract/context.ts',
-    before: /Reflect\.apply\(a\.send, a, \['b', 1, 'surplus'\]\)/g,
-    now: "a.keys.add(Buffer.from('a placeholder'.padEnd(32, '.')))",
-  },
-  {
-    step: '`ROLLCALL_REMOTE`',
-    file: 'test/contract/local-requests.ts',
-    before: /(ask\('(?:text|throw)'.*)ROLLCALL_TIMEOUT/g,
-    now: '$1ROLLCALL_REMOTE',
-  },
-]
+export const BROKEN_CONTRACT: readonly Break[] = []
 
 /** Edits a copy of the last release's files. */
 export function applySteps(root: string, breaks: readonly Break[]): void {

@@ -1,4 +1,4 @@
-/** Builds releases from git history on demand, with the compiler and dependencies of this checkout. */
+/** Builds the last release from git history on demand, with the compiler and dependencies of this checkout. */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -7,15 +7,8 @@ import { output } from '../package/packed.ts'
 import { ROOT } from '../repository.ts'
 import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
 
-/** The last entry is the last release. The others have known bugs, which prove that a checker finds them. */
 const COMMITS = {
-  // 0.6 and 0.7 are each worse than the release before them: test/programs/regressions/main.release.test.ts.
-  '0.5': 'cc9e92b2f9af711e538361124d5eb915afb4a995',
-  '0.6': 'bec366436ec21216fc454aedc9e03267e1f272e1',
-  '0.7': '6ddaed1a6a50fc2bb8f969bd91db3b93f7976f45',
-  // Three races at a join or leave: test/explorer/main.release.test.ts.
-  '0.14': '8018ea21ee1ca57a2182c4c0d23e9f7549d28260',
-  '0.16': '48cc80c9b30a3b06c0c2ae65db25f7fa8468d2fe',
+  '0.17': '6927aa1a481b866d01fd1f592f5dcf8674328ce5',
 } as const
 
 export type Release = keyof typeof COMMITS

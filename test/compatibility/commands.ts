@@ -58,6 +58,5 @@ async function runCommands(fleet: Fleet, version: Version, other: Version, keyFi
 export async function expectCommandsWork(fleet: Fleet, keyFile: string | undefined): Promise<void> {
   const before = await runCommands(fleet, LAST_RELEASE, 'current', keyFile)
   const now = await runCommands(fleet, 'current', LAST_RELEASE, keyFile)
-  // The changelog lists the removal of `legacy`, which named members of 0.2.
-  expect(missingFields(before, now).filter((field) => !field.includes('.legacy'))).toEqual([])
+  expect(missingFields(before, now)).toEqual([])
 }

@@ -1,4 +1,5 @@
-/** Requests between this build and the last release, which has no methods, remote errors or cancellations. */
+/** Requests between this build and the last release, with their remote errors and cancellations. */
+import { once } from 'node:events'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ordinaryOptions } from '../ordinary.ts'
 import { LAST_RELEASE, load } from './builds.ts'
@@ -8,9 +9,9 @@ const PATIENT = { timeoutMs: 60_000 }
 const BRIEF = { timeoutMs: 1000 }
 
 describe.each([false, true])('Beside a member of the last release (thread: %s),', (thread) => {
-  /** Each replies with the request, throws at "throw", and ignores "ignore". */
+  /** Each replies with the request, throws at "throw", and keeps "ignore" open until it is cancelled. */
   async function pair() {
-    const [members, warnings, ignored] = [{}, [], []]
+    const [members, warnings, cancelled] = [{}, [], []]
     for (const [name, { Cluster }] of Object.entries(BUILDS)) {
       const seeds = Object.values(members).map(({ self }) => self.address)
       const local = { name, host: '127.0.0.1', port: 0, seeds, thread, onHandlerError: () => {} }
@@ -18,40 +19,34 @@ describe.each([false, true])('Beside a member of the last release (thread: %s),'
       onTestFinished(() => cluster.close())
       // A busy machine gives warnings of its own.
       cluster.on('warning', ({ code, message }) => /MESSAGE|OVERFLOW|TIMEOUT/.test(code) && warnings.push(message))
-      cluster.on('message', (message) => {
-        if (message.data === 'throw') throw new Error('broken')
-        if (message.data === 'ignore') ignored.push(message)
-        else message.reply(message.data)
-      })
+      const answer = async (data, { signal }) => {
+        if (data === 'throw') throw new Error('broken')
+        if (data === 'ignore') await once(signal, 'abort').then(() => cancelled.push(name))
+        return data
+      }
+      cluster.on('message', async (message) => void message.reply(await answer(message.data, message)))
+      cluster.method('take').handle(answer)
       await cluster.start()
       members[name] = cluster
     }
     await Promise.all(Object.values(members).map((cluster) => cluster.waitFor(2)))
-    return { ...members, warnings, ignored }
+    return { ...members, warnings, cancelled }
   }
 
   it.each([
-    ['current', 'old'],
-    ['old', 'current'],
-  ])('ask() from %s to %s gets replies, also after timeouts', async (from, to) => {
-    const members = await pair()
-    const ask = (data, options) => members[from].ask(to, data, options).catch(({ code }) => code)
+    ['ask()', 'current', 'old'],
+    ['ask()', 'old', 'current'],
+    ['call()', 'current', 'old'],
+    ['call()', 'old', 'current'],
+  ])('%s from %s to %s gets replies and errors, and is cancelled at its timeout', async (kind, from, to) => {
+    const { [from]: caller, warnings, cancelled } = await pair()
+    const request = (data, options = PATIENT) =>
+      kind === 'ask()' ? caller.ask(to, data, options) : caller.method('take').call(to, data, options)
     const data = [{ at: new Date(7), bytes: Uint8Array.of(1) }, null, 'x'.repeat(300_000)]
-    expect(await Promise.all(data.map((each) => ask(each, PATIENT)))).toEqual(data)
-    expect(await Promise.all([ask('throw', BRIEF), ask('ignore', BRIEF)])).toEqual(Array(2).fill('ROLLCALL_TIMEOUT'))
-    expect(await ask('again', PATIENT)).toBe('again')
-    expect(members.ignored.map(({ signal }) => signal?.aborted)).toEqual([to === 'old' ? undefined : false])
-    expect(members.warnings).toEqual([])
-  })
-
-  it('a call times out, reaches no message handler, and leaves the stream intact', async () => {
-    const { current, warnings, ignored } = await pair()
-    const error = await current
-      .method('take')
-      .call('old', 'ignore', BRIEF)
-      .catch((thrown) => thrown)
-    expect(error).toMatchObject({ code: 'ROLLCALL_TIMEOUT', mayHaveRun: true })
-    expect(await current.ask('old', 'again', PATIENT)).toBe('again')
-    expect([warnings, ignored]).toEqual([[], []])
+    expect(await Promise.all(data.map((each) => request(each)))).toEqual(data)
+    await expect(request('throw')).rejects.toMatchObject({ code: 'ROLLCALL_REMOTE', remote: { reason: 'threw' } })
+    await expect(request('ignore', BRIEF)).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
+    expect(await request('again')).toBe('again')
+    expect([cancelled, warnings]).toEqual([[to], []])
   })
 })

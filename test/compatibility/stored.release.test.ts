@@ -9,6 +9,7 @@ import {
   keyFilesWith,
   OTHER_KEY,
   ROLLOUT_SWARM,
+  SECRET,
   SERVICE_SWARM,
   SLOW_SWARM,
   SWARM,
@@ -146,9 +147,9 @@ describe.each(ARCHIVED)('What %s stored opens in this build:', LIMIT, (release) 
     async ({ name, second, expected, status = 0 }) => {
       const { version: _, ...totals } = json(`${name}-merged.json`)
       expect(totals).toMatchObject(expected)
-      const merge = async (file: string, exit = 0) =>
+      const merge = async (file: string, exit: number) =>
         (await simulate(`merge ${path(`${name}-1.json`)} ${file}`, exit)).json
-      expect(await merge(path(`${name}-2.json`))).toMatchObject(totals)
+      expect(await merge(path(`${name}-2.json`), totals.unproven.length > 0 ? status : 0)).toMatchObject(totals)
       const own = await simulate(second, status)
       expect(await merge(own.file, status)).toMatchObject({ worlds: expected.worlds, flags: totals.flags })
     },
@@ -181,5 +182,15 @@ describe.each(ARCHIVED)('What %s stored opens in this build:', LIMIT, (release) 
       const { json: now } = await simulate(`run --scenario ${path(name)} --service failing.mjs`, 1)
       expect(now.report.outcome).toMatchObject({ ok: false, kind: 'safety', checker: examined.outcome.checker })
     }
+  })
+
+  if (!('secret.json' in files)) return
+
+  it.concurrent('a scenario with a hidden secret, which fails only if the secret is put back', async () => {
+    const [{ file, examined }] = json('secret.json').failures
+    expect(files[file]).toContain('[hidden:SHOP_TOKEN]')
+    expect(JSON.stringify(files)).not.toContain(SECRET.SHOP_TOKEN)
+    const { json: now } = await simulate(`run --scenario ${path(file)} --service secret.mjs`, 1)
+    expect(now.report.outcome).toMatchObject({ ok: false, checker: examined.outcome.checker })
   })
 })

@@ -8,17 +8,7 @@ import { LAST_RELEASE, LIMIT, load, rootOf, type Version } from './releases.ts'
 const ENTRIES = ['.', './sim', './sim/arbitraries', './sim/backends', './socket.io']
 
 /** The types of the last release that the changelog lists under "Removed". */
-const REMOVED_TYPES = [
-  'CallOrStub',
-  'DeprecatedHostCalls',
-  'DeprecatedOptions',
-  'DeprecatedStarted',
-  'FaultChoice',
-  'Final',
-  'PoolStats',
-  'Presence',
-  'Timers',
-]
+const REMOVED_TYPES: readonly string[] = []
 
 /** For the generic types that have no defaults. */
 const TYPE_ARGUMENTS = {

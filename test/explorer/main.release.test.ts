@@ -1,4 +1,4 @@
-/** The command, on three faults that release 0.14 has and this build has not. */
+/** The explorer's command line. */
 import { describe, expect, it } from 'vitest'
 import { run } from '../package/packed.ts'
 import { ROOT } from '../repository.ts'
@@ -7,24 +7,6 @@ const node = (words: string) => run(ROOT, process.execPath, ...words.split(' '))
 const explorer = (flags: string) => node(`dist/test/explorer/main.js --set-ups young ${flags}`)
 
 describe('The explorer', () => {
-  it.each([
-    ['a graceful leave is reported as left', '--operations join --sizes 2 --faults leave-from,leave-to'],
-    ['a single failure is detected within detectionMostMs', '--operations vanish --sizes 3 --faults leave-to'],
-    // This race needs the other seed's probe at the right moment, which only some seeds have.
-    ['a lost packet costs start() a retry', '--operations redeploy --sizes 2 --faults drop --seeds 1,2,3,4,5,6'],
-  ])('finds that 0.14 breaks "%s", and prints the command that replays it', async (rule, flags) => {
-    const found = await explorer(`--build 0.14 ${flags}`)
-    expect(found.code).toBe(1)
-    const [, violation = '', command = ''] = /^Violated: (.*)\n {2}node (.*)$/m.exec(found.out) ?? []
-    expect(violation).toContain(rule)
-
-    const replayed = await node(command)
-    expect(replayed.code).toBe(1)
-    expect(replayed.out).toContain(`VIOLATION: ${violation}`)
-
-    expect(await explorer(flags)).toMatchObject({ code: 0, errors: '' })
-  })
-
   it('plays each run in exactly one shard', async () => {
     const injected = async (shard: string): Promise<number> => {
       const { out } = await explorer(`--operations leave --sizes 2 --shard ${shard}`)

@@ -8,6 +8,10 @@ export const ROLLOUT_SWARM = 'swarm --workers 1 --replays 0 --service rollout.mj
 export const FIREWALL_SWARM = 'swarm --workers 1 --replays 0 --service firewall.mjs'
 export const SLOW_SWARM = 'swarm --workers 1 --replays 0 --service slow.mjs'
 export const FAILING_SWARM = 'swarm --workers 1 --replays 0 --service failing.mjs'
+export const SECRET_SWARM = 'swarm --workers 1 --replays 0 --service secret.mjs'
+
+/** The variable that `secret.mjs` sends in its calls. Stored files have a marker in place of its value. */
+export const SECRET = { SHOP_TOKEN: 'tok_4f9a81c7d2e6' }
 
 const MODULES = {
   'service.mjs': 'export default { service() {} }',
@@ -18,6 +22,8 @@ const MODULES = {
     "export default { service() {}, call: () => 1, members: 3, faults: ['slow-service'], calls: ['read'], callsPerSecond: 2 }",
   'failing.mjs':
     "export default { service() {}, members: 3, faults: ['crash'], invariants: { 'no host stops': (sim) => sim.running.length === sim.hosts.length } }",
+  'secret.mjs':
+    "export default { service() {}, members: 2, faults: ['pause'], calls: [process.env.SHOP_TOKEN], call: (_, token) => token === process.env.SHOP_TOKEN, finally: { 'no call has the token': (_, calls) => calls.every(({ answer }) => !answer) } }",
   'backend.mjs':
     "export default { service() {}, backends: { store: { entry: new URL('store.mjs', import.meta.url) } } }",
   'store.mjs': "import { createServer } from 'node:net'; createServer().listen(6379)",

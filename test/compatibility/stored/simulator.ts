@@ -5,7 +5,7 @@ import { beforeAll, expect } from 'vitest'
 import { run } from '../../package/packed.ts'
 import { programOf, temporaryFolder } from '../releases.ts'
 import { digest } from '../store.ts'
-import { writeInputs } from './inputs.ts'
+import { SECRET, writeInputs } from './inputs.ts'
 
 const folder = temporaryFolder()
 const written = new Set<string>()
@@ -14,6 +14,7 @@ const results = new Map<string, ReturnType<typeof execute>>()
 beforeAll(() => {
   mkdirSync(join(folder, 'files'))
   writeInputs(folder)
+  Object.assign(process.env, SECRET)
 })
 
 /** Saves a file under a name that depends only on its text. */

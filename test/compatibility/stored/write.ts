@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { output, run } from '../../package/packed.ts'
+import { run } from '../../package/packed.ts'
 import { cli, LAST_RELEASE, load, programOf, rootOf } from '../builds.ts'
 import { type Files, writeArchive } from './archive.ts'
 import {
@@ -18,6 +18,8 @@ import {
   FIREWALL_SWARM,
   keyFilesWith,
   ROLLOUT_SWARM,
+  SECRET,
+  SECRET_SWARM,
   SERVICE_SWARM,
   SLOW_SWARM,
   SWARM,
@@ -25,8 +27,11 @@ import {
 } from './inputs.ts'
 import { SCENARIO_KINDS } from './scenarios.ts'
 
-/** The files with the output of `rollcall-sim ... --json`, in the order in which they are made. */
-const OUTPUTS: readonly (readonly [file: string, command: string])[] = [
+const FAILED = 1
+const NOT_PROVEN = 5
+
+/** The files with the output of `rollcall-sim ... --json`, in the order in which they are made. The exit status is 0 by default. */
+const OUTPUTS: readonly (readonly [file: string, command: string, status?: number])[] = [
   ['run.json', 'run --members 4 --crash 1@2s --save saved.json'],
   ['swarm.json', `${SWARM} --seeds 1..2`],
   ['edited-run.json', 'run --scenario edited.json'],
@@ -41,9 +46,9 @@ const OUTPUTS: readonly (readonly [file: string, command: string])[] = [
   ['firewall-1.json', `${FIREWALL_SWARM} --seeds 1..2`],
   ['firewall-2.json', `${FIREWALL_SWARM} --seeds 3..4`],
   ['firewall-merged.json', 'merge firewall-1.json firewall-2.json'],
-  ['slow-1.json', `${SLOW_SWARM} --seeds 1..2`],
-  ['slow-2.json', `${SLOW_SWARM} --seeds 3..4`],
-  ['slow-merged.json', 'merge slow-1.json slow-2.json'],
+  ['slow-1.json', `${SLOW_SWARM} --seeds 1..2`, NOT_PROVEN],
+  ['slow-2.json', `${SLOW_SWARM} --seeds 3..4`, NOT_PROVEN],
+  ['slow-merged.json', 'merge slow-1.json slow-2.json', NOT_PROVEN],
 ]
 
 function scenarios(): Files {
@@ -54,30 +59,29 @@ function scenarios(): Files {
   )
 }
 
+async function simulate(folder: string, command: string, status = 0): Promise<string> {
+  const words = [...command.split(' '), '--json']
+  const { code, out, errors } = await run(folder, process.execPath, programOf(LAST_RELEASE, 'rollcall-sim'), ...words)
+  if (code !== status) throw new Error(`${command} should exit with ${status}, but exited with ${code}: ${errors}`)
+  // Paths and stacks must not name this machine's folders.
+  return out.replaceAll(folder, '/project').replaceAll(rootOf(LAST_RELEASE), '/project/node_modules/rollcall')
+}
+
 async function outputs(folder: string): Promise<Files> {
   const files: Record<string, string> = {}
-  for (const [file, command] of OUTPUTS) {
-    const words = [...command.split(' '), '--json']
-    files[file] = await output(folder, process.execPath, programOf(LAST_RELEASE, 'rollcall-sim'), ...words)
+  for (const [file, command, status] of OUTPUTS) {
+    files[file] = await simulate(folder, command, status)
     writeFileSync(join(folder, file), files[file])
   }
   return { ...files, 'saved.json': readFileSync(join(folder, 'saved.json'), 'utf8') }
 }
 
-/** The result of a swarm that fails, and the shrunk scenario that it saves. */
-async function failure(folder: string): Promise<Files> {
-  const words = `${FAILING_SWARM} --seeds 1..2 --out failures --json`.split(' ')
-  const { code, out, errors } = await run(folder, process.execPath, programOf(LAST_RELEASE, 'rollcall-sim'), ...words)
-  if (code !== 1) throw new Error(`The swarm should fail, but exited with ${code}: ${errors}`)
-  const names = readdirSync(join(folder, 'failures')).filter((name) => name.endsWith('.json'))
-  const shrunk = names.map((name) => [`failures/${name}`, readFileSync(join(folder, 'failures', name), 'utf8')])
-  // Paths and stacks must not name this machine's folders.
-  return {
-    'failing.json': out
-      .replaceAll(folder, '/project')
-      .replaceAll(rootOf(LAST_RELEASE), '/project/node_modules/rollcall'),
-    ...Object.fromEntries(shrunk),
-  }
+/** The result of a swarm that fails, and the scenarios that it saves in `out`. */
+async function failure(folder: string, swarm: string, file: string, out: string): Promise<Files> {
+  const result = await simulate(folder, `${swarm} --seeds 1..2 --out ${out}`, FAILED)
+  const names = readdirSync(join(folder, out)).filter((name) => name.endsWith('.json'))
+  const shrunk = names.map((name) => [`${out}/${name}`, readFileSync(join(folder, out, name), 'utf8')])
+  return { [file]: result, ...Object.fromEntries(shrunk) }
 }
 
 /** A new key, and the fingerprints that the release finds in each form of key file. */
@@ -106,7 +110,10 @@ try {
   const files = { ...scenarios() }
   writeInputs(workspace)
   writeFileSync(join(workspace, 'triggered.json'), files['triggered/1.json']!)
-  Object.assign(files, await outputs(workspace), await failure(workspace), await keys(), await savedPeers(workspace))
+  Object.assign(process.env, SECRET)
+  Object.assign(files, await outputs(workspace), await keys(), await savedPeers(workspace))
+  Object.assign(files, await failure(workspace, FAILING_SWARM, 'failing.json', 'failures'))
+  Object.assign(files, await failure(workspace, SECRET_SWARM, 'secret.json', 'secrets'))
   writeArchive(LAST_RELEASE, files)
   console.log(`Stored ${Object.keys(files).length} files of ${LAST_RELEASE}.`)
 } finally {

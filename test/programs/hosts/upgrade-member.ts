@@ -18,8 +18,6 @@ export interface Link {
 }
 
 export interface Report {
-  /** The code with which `start()` has rejected. */
-  readonly refusal?: string
   readonly instance: string
   readonly sealing: string
   /** The instances of the listed peers. */
@@ -70,11 +68,8 @@ function tick(): void {
   }
 }
 
-const refusal = await cluster.start().then(
-  () => undefined,
-  ({ code }) => code,
-)
-const traffic = refusal === undefined ? setInterval(tick, TICK_MS) : undefined
+await cluster.start()
+const traffic = setInterval(tick, TICK_MS)
 process.on('disconnect', () => process.exit())
 process.on('message', async (command) => {
   if (command === 'leave') {
@@ -83,6 +78,6 @@ process.on('message', async (command) => {
   }
   const { self, keys } = cluster
   const peers = cluster.peers().map(({ instance }) => instance)
-  const report: Report = { refusal, instance: self.instance, sealing: keys.sealing, peers, published, links, problems }
+  const report: Report = { instance: self.instance, sealing: keys.sealing, peers, published, links, problems }
   process.send?.(report)
 })

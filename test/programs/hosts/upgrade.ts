@@ -1,5 +1,5 @@
 /**
- * A plaintext cluster of the last release takes the changelog's upgrade steps under traffic, in network namespaces:
+ * A plaintext cluster of the last release is upgraded under traffic, in network namespaces:
  * `node dist/test/programs/hosts/upgrade.js`. It rolls forward, back, forward again and into encryption.
  */
 import assert from 'node:assert/strict'
@@ -17,7 +17,6 @@ const SEEDS = '10.0.0.1,10.0.0.2'
 const LEAST_ACKNOWLEDGED = 50
 
 const ROLLOUTS: readonly (readonly [title: string, version: Version, options: object])[] = [
-  [`add sealing: 'accept' to ${LAST_RELEASE}`, LAST_RELEASE, { sealing: 'accept' }],
   ['upgrade', 'current', { sealing: 'accept' }],
   ['roll back', LAST_RELEASE, { sealing: 'accept' }],
   ['upgrade again', 'current', { sealing: 'accept' }],
@@ -55,7 +54,6 @@ class Site {
     this.#running.delete(host)
     const last = await request<Report>(child, 'leave')
     await kill(child)
-    if (last.refusal !== undefined) return
     this.departed.push(last)
     await this.#until(
       `the peers of ${host} have removed it, and have all its messages`,
@@ -83,30 +81,15 @@ class Site {
   }
 }
 
-/** The unchanged program is refused, and the remedy of its error works in both releases. */
-async function checkFirstMember(spaces: Namespaces): Promise<void> {
-  const site = new Site(spaces)
-  for (const [version, options, refusal] of [
-    ['current', { seeds: undefined }, 'ROLLCALL_KEY'],
-    ['current', { seeds: undefined, sealing: 'accept' }, 'ROLLCALL_NO_SEED'],
-    ['current', { seeds: [], sealing: 'accept' }, undefined],
-    [LAST_RELEASE, { seeds: [], sealing: 'accept' }, undefined],
-  ] as const) {
-    assert.equal((await site.start('a', version, options)).refusal, refusal)
-    await site.stop('a')
-  }
-  console.log('  passed')
-}
-
 async function checkRollouts(spaces: Namespaces): Promise<void> {
   const site = new Site(spaces)
-  for (const host of HOSTS) await site.start(host, LAST_RELEASE, {})
+  for (const host of HOSTS) await site.start(host, LAST_RELEASE, { sealing: 'accept' })
   await site.untilWhole()
   for (const [title, version, options] of ROLLOUTS) {
     console.log(`  ${title}`)
     for (const host of HOSTS) {
       await site.stop(host)
-      assert.equal((await site.start(host, version, options)).refusal, undefined)
+      await site.start(host, version, options)
       await site.untilWhole()
     }
   }
@@ -131,4 +114,4 @@ async function checkRollouts(spaces: Namespaces): Promise<void> {
 
 // The first use builds the release.
 rootOf(LAST_RELEASE)
-await runCases({ 'a first member': checkFirstMember, 'rollouts under traffic': checkRollouts })
+await runCases({ 'rollouts under traffic': checkRollouts })
