@@ -257,8 +257,9 @@ describe('Settings', () => {
     const problem = (timeoutMs: number, intervalMs: number): string =>
       `probeTimeoutMs (${timeoutMs}) must be below probeIntervalMs (${intervalMs}): indirect probes need the rest of the interval`
     expect(problemsOf({ probeIntervalMs: 100, probeTimeoutMs: 100 })).toEqual([problem(100, 100)])
-    expect(problemsOf({ probeIntervalMs: 200 })).toEqual([problem(500, 200)])
-    expect(resolveOptions({ probeIntervalMs: 501 }).settings.probeIntervalMs).toBe(501)
+    const { probeTimeoutMs } = profileSettings('lan')
+    expect(problemsOf({ probeIntervalMs: 200 })).toEqual([problem(probeTimeoutMs, 200)])
+    expect(resolveOptions({ probeIntervalMs: probeTimeoutMs + 1 }).settings.probeIntervalMs).toBe(probeTimeoutMs + 1)
   })
 
   it('are compared with each other only once each is in order: a wrong one is not told of twice', () => {

@@ -15,7 +15,7 @@ import { type EngineEvent, Outbox, type Transmit } from '../../src/protocol/outb
 import { ReplyTimes } from '../../src/protocol/detection/reply-times.ts'
 import { Budget } from '../../src/protocol/overload/budget.ts'
 import { PacketWriter } from '../../src/protocol/packet-writer.ts'
-import { profileSettings, type Settings, ALL_RULES } from '../../src/protocol/settings/settings.ts'
+import { type Settings, ALL_RULES } from '../../src/protocol/settings/settings.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import type { Random, Randomness, RandomPurpose } from '../../src/protocol/tools/random.ts'
 import { addressText } from '../../src/protocol/types.ts'
@@ -25,18 +25,28 @@ import type {
 } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 
+/** Every rule is on. The tests calculate with these numbers, so they do not follow the defaults of the profile `lan`. */
+export const FULL: Settings = {
+  probeIntervalMs: 1000, probeTimeoutMs: 500, indirectProbes: 3, suspicionFactor: 2,
+  gossipPerSecond: 60, gossipBurst: 18, gossipFanOut: 3, gossipSpacingMs: 20, updateLifetimeMs: 60_000,
+  seedIntervalMs: 30_000, requestTimeoutMs: 250, repairIntervalMs: 30_000, rules: ALL_RULES,
+}
+
+/** The same for a slow network. */
+export const WAN: Settings = {
+  ...FULL, probeIntervalMs: 5000, probeTimeoutMs: 3000, suspicionFactor: 4, gossipPerSecond: 30, gossipSpacingMs: 200,
+  seedIntervalMs: 60_000, requestTimeoutMs: 1000, repairIntervalMs: 60_000,
+}
+
 /**
  * Probes each 1000 ms with a timeout of 500 ms; suspicions of 4000 ms; 60 gossip packets a second after a burst of 18. What
  * one rule does is seen where the others that could mix in are off: each of those has tests of its own, with {@link FULL}.
  */
 export const LAN: Settings = {
-  ...profileSettings('lan'),
+  ...FULL,
   suspicionFactor: 4,
   rules: { ...ALL_RULES, suspicionsShrink: false, localHealthMax: 0, nacks: false, witnesses: 0, lastQuestion: false, asksTheGone: false, stallGuard: false, earlyHelp: false, refusals: false, ring: false, asksMore: false },
 }
-
-/** As members run. */
-export const FULL: Settings = profileSettings('lan')
 
 /** The product's own: what a test reads is what members read. */
 export const CODEC: WireCodec = new WireCodec({ kinds: KINDS, cluster: 'test' })

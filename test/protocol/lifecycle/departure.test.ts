@@ -5,9 +5,8 @@ import {
 import { ProofOfLife } from '../../../src/protocol/detection/proof-of-life.ts'
 import { asksForPlainAck, leaveDigest } from '../../../src/protocol/gossip/introduction.ts'
 import { Joiners } from '../../../src/protocol/lists/joiners.ts'
-import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { addressText, type Sequence } from '../../../src/protocol/types.ts'
-import { at, claim, ofKind, readUpdates, seeded, type Tables, tables, update, words } from '../support.ts'
+import { at, claim, ofKind, readUpdates, seeded, type Tables, tables, update, words, WAN } from '../support.ts'
 
 interface Rig extends Tables {
   readonly departure: Departure
@@ -21,7 +20,7 @@ function leaving(peers: number, { timeoutMs = 1000, isLossy = false } = {}): Rig
   table.memberRules.depart(at(0))
   table.outbox.takeEvents()
   // With these intervals the member does not give up on silent peers within a test.
-  const settings = profileSettings('wan')
+  const settings = WAN
   return { ...table, departure: new Departure({ ...table, settings, proofs: new ProofOfLife(table), joiners: new Joiners(table.members), random: seeded(3) }, timeoutMs, at(0)) }
 }
 

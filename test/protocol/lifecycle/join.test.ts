@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { profileSettings } from '../../../src/protocol/settings/settings.ts'
-import { at, claim, update } from '../support.ts'
+import { at, claim, FULL, update, WAN } from '../support.ts'
 import { peerNames, Rig, sourceOf } from './rig.ts'
 
 function seeking(options = {}) {
@@ -39,10 +38,10 @@ describe('A join', () => {
   })
 
   it.each([
-    ['lan', 30],
-    ['wan', 300],
-  ])('under %s waits %i ms for further acks', (profile, waitMs) => {
-    const { rig, join } = seeking({ settings: profileSettings(profile) })
+    ['lan', 30, FULL],
+    ['wan', 300, WAN],
+  ])('under %s waits %i ms for further acks', (_profile, waitMs, settings) => {
+    const { rig, join } = seeking({ settings })
     rig.list('b', 'c')
     rig.run(3)
     rig.ack('b')

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import {
   bucketedSpreadMs, convergenceMs, quietBeforeRepairMs, spreadMs, suspicionSpan, updateSends,
 } from '../../../src/protocol/settings/formulas.ts'
-import { profileSettings, SETTING_RULES } from '../../../src/protocol/settings/settings.ts'
-import { FULL, LAN } from '../support.ts'
+import { SETTING_RULES } from '../../../src/protocol/settings/settings.ts'
+import { FULL, LAN, WAN } from '../support.ts'
 
 /** ceil(1.5 ln(n + 1)) + 5, (ceil(log4 n) + 3) x 20 ms, 4 x max(1, log10 n) x 1000 ms, max(1 s, 2 spreads): by hand. */
 const TABLE = [
@@ -27,10 +27,9 @@ describe.each(TABLE)('In a cluster of $members', ({ members, sends, spread, susp
 
 describe('The formulas', () => {
   it('follow the settings', () => {
-    const wan = profileSettings('wan')
-    expect(spreadMs(wan, 64)).toBe(6 * 200)
-    expect(suspicionSpan(wan, 100).leastMs).toBe(4 * 2 * 5000)
-    expect(quietBeforeRepairMs(wan, 64)).toBe(2 * 1200)
+    expect(spreadMs(WAN, 64)).toBe(6 * 200)
+    expect(suspicionSpan(WAN, 100).leastMs).toBe(4 * 2 * 5000)
+    expect(quietBeforeRepairMs(WAN, 64)).toBe(2 * 1200)
   })
 
   it('never fall when a cluster grows', () => {
