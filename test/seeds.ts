@@ -3,5 +3,5 @@
 /** A constant, so that the gate's verdict changes only with the code. The search tier sets `ROLLCALL_SEED` to a fresh seed. */
 export const FIRST_SEED: number = Number(process.env['ROLLCALL_SEED'] || 1_100_001)
 
-/** How many scenarios a long property plays in a full run. The search tier sets `ROLLCALL_SEEDS` to more. */
-export const PROPERTY_RUNS: number = Number(process.env['ROLLCALL_SEEDS'] || 100)
+/** How many scenarios a long property plays in a full run. The search tier sets `ROLLCALL_RUNS` to more. */
+export const PROPERTY_RUNS: number = Number(process.env['ROLLCALL_RUNS'] || 100)

@@ -7,8 +7,8 @@ import { answersNode } from '../sim/node/hosts.ts'
 
 answersNode()
 
-/** How many worlds the mended service goes through: `ROLLCALL_SEEDS=1000` for those of a release. */
-const SEEDS = Number(process.env['ROLLCALL_SEEDS'] ?? 30)
+/** How many worlds the mended service goes through: `ROLLCALL_RUNS=1000` for those of a release. */
+const SEEDS = Number(process.env['ROLLCALL_RUNS'] ?? 30)
 
 /** By seed, the smallest scenarios of those of the first 50 worlds in which the list gives two owners at a time, one after the other. */
 async function* stories(): AsyncGenerator<readonly [seed: number, smallest: Scenario]> {

@@ -9,8 +9,8 @@ import { answersNode } from '../sim/node/hosts.ts'
 
 answersNode()
 
-/** How many worlds a mended service goes through: `ROLLCALL_SEEDS=2000` for those of a release. */
-const SEEDS = Number(process.env['ROLLCALL_SEEDS'] ?? 40)
+/** How many worlds a mended service goes through: `ROLLCALL_RUNS=2000` for those of a release. */
+const SEEDS = Number(process.env['ROLLCALL_RUNS'] ?? 40)
 
 const LIMIT = { timeout: 600_000 }
 

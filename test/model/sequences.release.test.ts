@@ -1,4 +1,4 @@
-/** Random sequences of calls on the virtual network. `ROLLCALL_SEED` and `ROLLCALL_SEEDS` set the seed and the count. */
+/** Random sequences of calls on the virtual network. `ROLLCALL_SEED` and `ROLLCALL_RUNS` set the seed and the count. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FIRST_SEED } from '../seeds.ts'
@@ -6,7 +6,7 @@ import { PLACES } from './places.ts'
 import { play } from './play.ts'
 import { sequences } from './sequences.ts'
 
-const RUNS = Number(process.env['ROLLCALL_SEEDS'] || 2000)
+const RUNS = Number(process.env['ROLLCALL_RUNS'] || 2000)
 
 /** It only catches a hang. */
 const LIMIT = { timeout: 600_000 + RUNS * 1000 }

@@ -1,6 +1,6 @@
 /**
  * A named scenario: a sentence that must hold for each seed, and what it took. Each is played with one seed, or with as many as
- * `ROLLCALL_SEEDS` says, which also has the times printed.
+ * `ROLLCALL_RUNS` says, which also has the times printed.
  */
 import { afterAll, describe, expect, it } from 'vitest'
 import type { SimulationOptions } from '../../../sim/index.ts'
@@ -19,11 +19,11 @@ export interface Scenario {
   readonly cluster: Omit<SimulationOptions, 'seed'>
   /** Throws, with seed and virtual time, where the sentence does not hold. */
   readonly run: (stage: Stage) => Promise<Measurements>
-  /** Where a seed takes so long that it is played only if `ROLLCALL_SEEDS` is set: no more seeds than these, however many that asks for. */
+  /** Where a seed takes so long that it is played only if `ROLLCALL_RUNS` is set: no more seeds than these, however many that asks for. */
   readonly longSeeds?: number
 }
 
-const WANTED: string | undefined = process.env['ROLLCALL_SEEDS']
+const WANTED: string | undefined = process.env['ROLLCALL_RUNS']
 const MS_PER_SEED = 1_800_000
 
 /** In no second do more gossip packets leave a process: what its bucket holds, and what flows into it meanwhile. */

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { outputOf, versionOf } from '../pinned/node-versions.ts'
 
-const WORLDS = process.env['ROLLCALL_SEEDS'] ?? '100'
+const WORLDS = process.env['ROLLCALL_RUNS'] ?? '100'
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 const DIFFERENTIAL = fileURLToPath(new URL('differential/main.js', import.meta.url))
 
