@@ -11,6 +11,7 @@ import { gapsIn, gapText } from '../play/untested.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import type { Job } from '../search/scenarios.ts'
 import type { Status } from '../../src/cli/command.ts'
+import { escaped } from '../../src/characters.ts'
 import { type Histogram, Ratios } from './ratios.ts'
 import { combinedWarnings } from './warnings.ts'
 import type { Examined, Player } from './worlds.ts'
@@ -96,9 +97,10 @@ export interface Totals {
   readonly kinds: readonly KindTally[]
   readonly ratios: Histogram
   readonly chance: ChanceTally
-  /** Missing in the results of 0.1 and 0.2. */
-  readonly waivers?: WaiverTotals | undefined
-  /** Only with the user's code, and missing in results before 0.4. */
+  readonly waivers: WaiverTotals
+  /** Why the results of an earlier release prove too little, although they passed there. */
+  readonly oldGaps: readonly string[]
+  /** Only with the user's code. */
   readonly exercised?: Exercised | undefined
   /** Those of single runs. Missing if there were none. */
   readonly warnings?: readonly string[] | undefined
@@ -129,6 +131,7 @@ export class Tally {
   readonly waivers: WaiverTally = new WaiverTally()
   exercised: Exercised | undefined
   warnings: readonly string[] | undefined
+  oldGaps: readonly string[] = []
   readonly #chance = { probes: 0, falseRemovals: 0, expected: 0 }
   readonly subject: 'protocol' | 'service'
   /** Worlds that were made shorter converge sooner, which says nothing about the bound. */
@@ -173,13 +176,14 @@ export class Tally {
   }
 
   /** Adds the totals of another range of seeds. Only the kinds of faults that this swarm judges are counted. */
-  merge({ worlds, virtualMs, memberMs, kinds, ratios, chance, waivers, exercised, warnings }: Totals): void {
+  merge({ worlds, virtualMs, memberMs, kinds, ratios, chance, waivers, oldGaps, exercised, warnings }: Totals): void {
     this.worlds += worlds
     this.virtualMs += virtualMs
     this.memberMs += memberMs
     this.ratios.merge(ratios)
     this.#addChance(chance)
-    if (waivers !== undefined) this.waivers.merge(waivers)
+    this.waivers.merge(waivers)
+    this.oldGaps = [...new Set([...this.oldGaps, ...oldGaps])].sort()
     this.#exercise(exercised)
     this.warn(warnings)
     for (const own of this.kinds) {
@@ -226,7 +230,8 @@ export class Tally {
   /** What the worlds do not prove, if there were enough of them to prove it. Each entry fails the swarm. */
   get unproven(): readonly string[] {
     if (this.worlds === 0) return ['no scenario ran, as none of these seeds has all the required faults']
-    const uncovered = gapsIn({ ...(this.exercised ?? NOTHING_EXERCISED), runs: this.worlds, limit: '--seeds' }).map(gapText)
+    const gaps = gapsIn({ ...(this.exercised ?? NOTHING_EXERCISED), runs: this.worlds, limit: '--seeds' })
+    const uncovered = [...gaps.map(gapText), ...this.oldGaps.map((gap) => escaped(gap))]
     // A plain client or server may rightly behave the same under every fault.
     if (this.#isProgram || uncovered.length > 0) return uncovered
     if (this.subject === 'service') {

@@ -60,7 +60,7 @@ export const merge: Command = command(
     const findings = results.flatMap((result) => result.findings)
     tally.failures.push(...findings.map(({ examined }) => examined))
     const sum = (field: 'tookMs' | 'workers' | 'twice'): number =>
-      results.reduce((total, result) => total + (result[field] ?? 0), 0)
+      results.reduce((total, result) => total + result[field], 0)
     tally.twice = sum('twice')
     const course = { tookMs: sum('tookMs'), workers: sum('workers'), interrupted: false }
     if (json) {

@@ -11,8 +11,6 @@ const MAX_ENTRIES = 256
 const MIN_FAILURES = 10
 /** How often a correct test may fail by chance. */
 const FALSE_ALARMS = 0.001
-/** For the swarm results of 0.16 and earlier, which do not count their hosts. */
-const USUAL_HOSTS = 5
 const MAX_NAMED = 3
 const MAX_ERROR_LENGTH = 200
 const HASH_LENGTH = 8
@@ -63,7 +61,7 @@ export function combinedPayloads(one?: PayloadOutcomes, other?: PayloadOutcomes)
 export function failingPayloads(
   outcomes: PayloadOutcomes,
   { made, succeeded }: { readonly made: number; readonly succeeded: number },
-  hosts: number = USUAL_HOSTS,
+  hosts: number,
 ): readonly string[] {
   const suspects = Object.entries(outcomes).flatMap(([key, outcome]) =>
     outcome === true || outcome.count < MIN_FAILURES ? [] : { key, ...outcome },

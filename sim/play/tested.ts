@@ -16,15 +16,11 @@ export interface Tested {
   /** Set if the scenario has calls for a service, but the test has no `call`. */
   readonly lacksCall?: true | undefined
   /** The most hosts that got calls in one run. */
-  readonly mostHosts?: number | undefined
-  /** Undefined without programs. This and `payloads` are missing in the results of 0.12 and earlier. */
+  readonly mostHosts: number
+  /** Undefined without programs. */
   readonly programs?: ProgramActivity | undefined
   /** Undefined without the `call` option. */
   readonly payloads?: PayloadOutcomes | undefined
-  /** Describes one payload that a run has changed. Only the results of 0.16 and earlier have this and the next. */
-  readonly changedPayload?: string | undefined
-  /** The conditions that returned an array with `false` in it. */
-  readonly arrayConditions?: readonly string[] | undefined
 }
 
 export interface CallCounts {

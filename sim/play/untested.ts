@@ -20,10 +20,7 @@ export interface Evidence extends Tested {
 interface Rule {
   /** Set if one scenario may rightly break it, such as a saved failure after its fix. */
   readonly needsSearch?: true
-  /**
-   * What was missing, as clauses. Some rules also fail the run in which they are broken, and then only a swarm result of 0.16
-   * or earlier has a pass to overturn. A rule without `find` only fails a run.
-   */
+  /** What was missing, as clauses. A rule without `find` fails the run in which it is broken. */
   readonly find?: (evidence: Evidence) => readonly string[]
   readonly remedy: string | ((evidence: Evidence) => string)
 }
@@ -104,22 +101,9 @@ export const RULES: Readonly<Record<RuleName, Rule> & Record<RunRule, { readonly
       calls === undefined || calls.succeeded === 0 ? [] : failingPayloads(payloads, calls, mostHosts),
     remedy: 'Make it succeed without faults, or return an expected error instead of throwing it.',
   },
-  'hung-call': {
-    find: ({ calls: { unsettled } = {} }) =>
-      unsettled === undefined
-        ? []
-        : [`${counted(unsettled.count, 'call')} never settled, such as ${unsettled.example}`],
-    remedy: 'If a call may wait for ever, give it a timeout.',
-  },
-  'changed-payload': {
-    find: ({ changedPayload }) => (changedPayload === undefined ? [] : [changedPayloadProblem(changedPayload)]),
-    remedy: 'In call, give the service structuredClone(payload).',
-  },
-  'false-in-array': {
-    find: ({ arrayConditions = [] }) =>
-      arrayConditions.map((name) => `the condition ${JSON.stringify(name)} returned an array that contains false`),
-    remedy: 'If that is no failure, return nothing.',
-  },
+  'hung-call': { remedy: 'If a call may wait for ever, give it a timeout.' },
+  'changed-payload': { remedy: 'In call, give the service structuredClone(payload).' },
+  'false-in-array': { remedy: 'If that is no failure, return nothing.' },
   unawaited: { remedy: UNAWAITED_REMEDY },
   'never-true': {
     needsSearch: true,

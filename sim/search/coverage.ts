@@ -128,7 +128,7 @@ export class Coverage<S, M> implements PropertyCoverage {
     // A replay is no search, so what it leaves out is no gap.
     this.#exercised = combined(this.#exercised, this.#isReplay ? { ...more, faults: undefined } : more)
     if (!this.#isReplay) this.untried = untriedFaults(this.#exercised)
-    const { calls, sometimes, longestOutageMs = 0, runsWithBrokenConnection = 0 } = this.#exercised
+    const { calls, sometimes, longestOutageMs, runsWithBrokenConnection } = this.#exercised
     const { made = 0, succeeded = 0, unsettled } = calls ?? {}
     this.calls = { made, succeeded, unsettled: unsettled?.count ?? 0 }
     this.longestOutageMs = longestOutageMs

@@ -88,12 +88,33 @@ it.each([
   [{ arrayConditions: ['ready'] }, '"ready" returned an array'],
   [{ hidPrograms: true }, 'top-level await'],
   [{ calls: { made: 2, succeeded: 1, unsettled: { count: 1, example: 'a read' } } }, '1 call never settled'],
-])('A result of 0.16 that has only warned of %j is unproven', async (fields, text) => {
+])(
+  'A result of 0.16 that has only warned of %j is unproven, also after it was merged and saved',
+  async (fields, text) => {
+    const old = JSON.parse(readFileSync(new URL('harsh-0.8.json', import.meta.url), 'utf8'))
+    const exercised = { sometimes: {}, hints: {}, addresses: {}, ...fields }
+    const result = await merge({ ...old, version: '0.16.0', subject: 'service', exercised })
+    expect(result).toMatchObject({ status: 'unproven', output: expect.stringContaining(text) })
+    const saved = JSON.parse((await said(['merge', join(folder, '0.json'), '--json'], 1000)).output)
+    expect(await merge(saved)).toEqual(result)
+  },
+)
+
+it.each([
+  [{ wasKilled: true }, 'Warning: A process was killed at the end of its grace period'],
+  [{ faults: [], backends: { db: { faults: [], reliesOnDisk: false } } }, 'Not tried on db: failover'],
+  [{ calls: { made: 900, succeeded: 800 }, payloads: failures(100) }, 'none of 100 calls with a payload like "put"'],
+  // One of five hosts may be the only one that accepts them.
+  [{ calls: { made: 900, succeeded: 800 }, payloads: failures(20) }, 'Passed.'],
+])('An old result with only %j is judged as a new one', async (fields, text) => {
   const old = JSON.parse(readFileSync(new URL('harsh-0.8.json', import.meta.url), 'utf8'))
   const exercised = { sometimes: {}, hints: {}, addresses: {}, ...fields }
-  const result = await merge({ ...old, version: '0.16.0', subject: 'service', exercised })
-  expect(result).toMatchObject({ status: 'unproven', output: expect.stringContaining(text) })
+  expect((await merge({ ...old, subject: 'service', exercised })).output).toContain(text)
 })
+
+function failures(count) {
+  return { abcdefgh: { count, payload: '"put"', error: 'refused' } }
+}
 
 describe('Harsh results of different releases', () => {
   const old = JSON.parse(readFileSync(new URL('harsh-0.8.json', import.meta.url), 'utf8'))
