@@ -5,13 +5,13 @@ import { KILL_WARNING } from '../play/checks/rollout.ts'
 import { type Exercised, NOTHING_EXERCISED } from '../play/exercised.ts'
 import { changedPayloadProblem, gapText, RULES } from '../play/untested.ts'
 import { counted } from '../scenario/sentences.ts'
-import type { SavedResult } from './saved-results.ts'
+import type { Totals } from './campaign.ts'
 
 /** The type with these fields made optional. */
 type Lacking<Type, Field extends keyof Type> = Omit<Type, Field> & Partial<Pick<Type, Field>>
 
 /** What any release has stored as `exercised`. */
-export interface StoredExercised extends Lacking<
+interface StoredExercised extends Lacking<
   Omit<Exercised, 'backends'>,
   'wroteToDisk' | 'longestOutageMs' | 'runsWithBrokenConnection' | 'mostHosts'
 > {
@@ -22,11 +22,15 @@ export interface StoredExercised extends Lacking<
   readonly arrayConditions?: readonly string[]
 }
 
-/** What any release has stored, after {@link withCurrentHead}. */
-export interface StoredResult extends Lacking<
-  Omit<SavedResult, 'exercised'>,
-  'waivers' | 'workers' | 'twice' | 'oldGaps'
-> {
+/** The fields of a result that differ between releases, in their current form. */
+export interface CurrentFields extends Pick<Totals, 'waivers' | 'oldGaps'> {
+  readonly exercised: Exercised | undefined
+  readonly workers: number
+  readonly twice: number
+}
+
+/** The same as any release has stored them. */
+export interface StoredFields extends Partial<Omit<CurrentFields, 'exercised'>> {
   readonly exercised?: StoredExercised
 }
 
@@ -44,13 +48,12 @@ export function withCurrentHead(result: unknown): unknown {
   return result
 }
 
-export function currentResult({ exercised, ...result }: StoredResult): SavedResult {
+export function currentFields({ waivers, workers, twice, oldGaps, exercised }: StoredFields): CurrentFields {
   return {
-    waivers: { worlds: 0, checkers: [] },
-    workers: 0,
-    twice: 0,
-    oldGaps: exercised === undefined ? [] : gapsWarnedOf(exercised),
-    ...result,
+    waivers: waivers ?? { worlds: 0, checkers: [] },
+    workers: workers ?? 0,
+    twice: twice ?? 0,
+    oldGaps: oldGaps ?? (exercised === undefined ? [] : gapsWarnedOf(exercised)),
     exercised: exercised && currentExercised(exercised),
   }
 }

@@ -14,7 +14,8 @@ const results = new Map<string, ReturnType<typeof execute>>()
 beforeAll(() => {
   mkdirSync(join(folder, 'files'))
   writeInputs(folder)
-  Object.assign(process.env, SECRET)
+  // Only the commands get the secret. In this process, opening a scenario must keep its markers.
+  writeFileSync(join(folder, 'secret.env'), `SHOP_TOKEN=${SECRET.SHOP_TOKEN}`)
 })
 
 /** Saves a file under a name that depends only on its text. */
@@ -27,7 +28,8 @@ export function saved(text: string): string {
 
 async function execute(line: string, status: number) {
   const words = [...line.split(' '), '--json']
-  const { code, out, errors } = await run(folder, process.execPath, programOf('current', 'rollcall-sim'), ...words)
+  const program = ['--env-file=secret.env', programOf('current', 'rollcall-sim')]
+  const { code, out, errors } = await run(folder, process.execPath, ...program, ...words)
   expect(code, `${line}\n${out}\n${errors}`).toBe(status)
   return { json: JSON.parse(out), file: saved(out), notices: errors }
 }
