@@ -81,11 +81,14 @@ export function isOnlyAbort(thrown: unknown, reason: unknown): boolean {
 /** Unlike {@link errorsWithin}, also those of plain data and of this library's errors. */
 function causesOf(outer: unknown): readonly unknown[] {
   const { cause, errors, error, suppressed } = outer as Readonly<Record<string, unknown>>
-  return [
-    ...(cause === undefined || cause === null ? [] : [cause]),
-    ...(Array.isArray(errors) ? errors : []),
-    ...(suppressed === undefined ? [] : [error, suppressed]),
+  // The abort error of got has the cause `{}`, and gaxios keeps what it wraps in `error`.
+  const isBlank = cause === null || (isPlainObject(cause) && Object.keys(cause).length === 0)
+  const wrapped = [
+    isBlank ? undefined : cause,
+    isError(error) || suppressed !== undefined ? error : undefined,
+    suppressed,
   ]
+  return [...wrapped.filter((each) => each !== undefined), ...(Array.isArray(errors) ? errors : [])]
 }
 
 /** Some clients name only the class. */
