@@ -15,9 +15,8 @@ test('requests get around a firewall', { timeout: 300_000 }, async ({ signal }) 
     calls: ['/hello'],
     call: async (_exports, path) => {
       const reply = await fetch(`http://localhost:8080${path}`) // on a simulated host
-      const text = await reply.text()
-      if (!reply.ok) throw new Error(text)
-      return text
+      if (!reply.ok) throw new Error(`status ${reply.status}`)
+      return reply.text()
     },
     finally: { 'no request fails': (_sim, calls) => calls.every(({ error, skipped }) => skipped || !error) },
   })

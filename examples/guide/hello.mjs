@@ -12,7 +12,10 @@ createServer((request, response) => {
   if (request.url === '/name') return response.end(NAME)
   pool.run(fetchName).then(
     (name) => response.end(`hello from ${name}`),
-    (error) => response.writeHead(502).end(error.message),
+    (error) => {
+      console.warn(error.message)
+      response.writeHead(502).end()
+    },
   )
 }).listen(8080)
 await cluster.start()

@@ -28,7 +28,8 @@ const TOMBSTONE_MS = 600_000
 
 /** A refusal that has changed nothing, so any request may be repeated. */
 function notReady(reason, cause) {
-  return Object.assign(new Error(`the store is not ready: ${reason}`, { cause }), { code: 'STORE_NOT_READY' })
+  const error = new Error(`the store is not ready: ${reason}`, { cause })
+  return Object.assign(error, { code: 'STORE_NOT_READY', expose: true })
 }
 
 function pauseMs(tries) {

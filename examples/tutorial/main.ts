@@ -32,7 +32,10 @@ createServer((request, response) => {
   if (request.url === '/name') return void response.end(NAME)
   pool.run(fetchName, { retry: () => !request.socket.destroyed }).then(
     (name) => response.end(`${name}\n`),
-    (error) => response.writeHead(502).end(error.message),
+    (error) => {
+      console.warn(error.message)
+      response.writeHead(502).end()
+    },
   )
 }).listen(httpPort, HOST)
 await cluster.start()
