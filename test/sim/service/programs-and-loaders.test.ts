@@ -1,6 +1,8 @@
 /** What the guard and the rule `hidden-services` make of programs, loaders and early clients. */
+import { appendFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { checkProperty, play } from '../../../sim/index.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -22,6 +24,13 @@ it('A test without a service cannot queue a command for a real server', async ()
   const clean = () => !isReady || client.write('FLUSHALL')
   const { outcome } = await play(SCENARIO, { finally: { clean } })
   expect(outcome).toMatchObject({ ok: false, message: expect.stringContaining('a real connection') })
+})
+
+it("A condition's refusal names a file that is older than the test", async () => {
+  const file = fileURLToPath(import.meta.url)
+  const { outcome } = await play(SCENARIO, { finally: { saved: () => appendFileSync(file, '') } })
+  expect(outcome.message).toContain('the condition "saved" runs outside any host, and used ')
+  expect(outcome.message).toContain(`(${file}, which is older than this test)`)
 })
 
 it('tsx may write as it loads a module, but that module may not', async () => {

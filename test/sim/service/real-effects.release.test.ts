@@ -103,7 +103,7 @@ describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
   it.each(casesOf('condition', { ...DAMAGE, ...CONNECTIONS }))('a final condition fails with %s', async (_, effect) => {
     expect(await unchangedBy(() => inCondition(effect))).toMatchObject({
       ok: false,
-      message: expect.stringMatching(/the condition "clean" used .* outside any host\. Use sim\.call\(\)/),
+      message: expect.stringMatching(/the condition "clean" runs outside any host, and used .*\. Use sim\.call\(\)/),
     })
   })
 
