@@ -37,7 +37,8 @@ export class SimulatedNode {
 
   constructor(host: NodeHost) {
     this.host = host
-    host.process.standstill.settlesBetweenCallbacks = true
+    // A run of plain members must be the same with and without `rollcall/sim/node`.
+    host.process.standstill.settlesBetweenCallbacks = !host.isPlainMember
     this.started = { monotonicMs: host.process.now(), wallMs: host.process.wallClock() }
   }
 

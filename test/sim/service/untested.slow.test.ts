@@ -155,17 +155,39 @@ describe.each([undefined, new AbortController().signal])('A promise in a conditi
   const service = () => ({ isUp: async () => true })
   const direct = (sim) => [...sim.services.values()].every((one) => one.isUp())
   const called = (sim, host) => sim.call(host, (one) => one.isUp())
+  function inLoop(sim) {
+    for (const one of sim.services.values()) if (!one.isUp()) return false
+    return true
+  }
 
   it.each([
     ['invariants', direct],
     ['sometimes', (sim) => sim.services.size > 0 && direct(sim)],
     ['finally', direct],
+    ['invariants', inLoop],
+    ['finally', inLoop],
     ['finally', async (sim) => (await sim.run(13), direct(sim))],
     ['finally', (sim) => sim.running.every((host) => called(sim, host))],
     ['finally', (sim) => sim.running.every(async (host) => await called(sim, host))],
     ['finally', (sim) => sim.running.map((host) => called(sim, host))],
   ])('is not taken for true in %s (%#)', async (option, test) => {
     await expect(search({ signal, service, [option]: { test } })).rejects.toThrow('did not await a promise')
+  })
+
+  it('gets a remedy if it was only started', async () => {
+    const test = (sim) => (void sim.service('m0').isUp(), true)
+    await expect(search({ signal, service, finally: { test } })).rejects.toThrow(
+      /so its result may be wrong\..* To only start a call, do so outside the condition/,
+    )
+  })
+
+  it('may be stored in a service, or filtered from gaps', async () => {
+    const saving = () => ({ ...service(), state: { saving: new Promise(() => {}) } })
+    const stored = (sim) => [...sim.services.values()].every((one) => one.state.saving)
+    const calls = (sim) => sim.hosts.map((host) => host !== 'm1' && called(sim, host)).filter(Boolean)
+    const awaited = async (sim) => (await Promise.all(calls(sim))).every(Boolean)
+    const options = { signal, service: saving, invariants: { stored }, finally: { stored, awaited } }
+    expect(await search(options)).toMatchObject({ runs: 1 })
   })
 
   it('may be awaited or returned', async () => {

@@ -8,9 +8,9 @@ import { Trials } from '../../../sim/search/trials.ts'
 import { oldestOf } from '../../../src/index.ts'
 import { sample } from '../../full.ts'
 import { said } from '../cli/support.ts'
-import { answersNode } from '../node/hosts.ts'
-import { temporaryProject } from '../node/projects.ts'
-import { collectWarnings } from '../node/warnings.ts'
+import { answersNode } from './hosts.ts'
+import { temporaryProject } from './projects.ts'
+import { collectWarnings } from './warnings.ts'
 
 answersNode()
 const warnings = collectWarnings()
