@@ -8,6 +8,11 @@ const GUIDE = 'sim/docs/getting-started.md'
 const [, bug, fix] = /^```diff\n-(.*)\n\+(.*)\n```/m.exec(read(GUIDE))
 const FIXED = HELLO.replace(bug, fix)
 
+it.each(['join', 'leave'])('the test of handlers fails without the %s handler', (event) => {
+  const test = read('examples/guide/handlers.mjs').replace(`cluster.on('${event}'`, `cluster.on('recover'`)
+  expect(runHelloTest({ test }).status).toBe(1)
+})
+
 it('the property test passes with the fix that the guide shows', () => {
   const { status, stdout } = runHelloTest({ service: FIXED })
   expect(status, stdout).toBe(0)
