@@ -6,7 +6,7 @@ import { read, repositoryFiles, ROOT } from './repository.ts'
 const COMMENT = /^\s*(?:\/\/|\/?\*).*/gm
 const RELATIVE_IMPORT = /^(?:import|export) (?!type )[^'=()]*'(\.[^']+)'/gm
 /** A path into `dist`, or an import of the package by its name. */
-const USES_BUILD = /['`/]dist[/']|^import (?!type )[^'=()]*'rollcall[/']/m
+const USES_BUILD = /['`/}]dist[/']|^import (?!type )[^'=()]*'rollcall[/']/m
 
 const PRODUCT = /^(?:(?:src|sim|examples)\/.*\.ts|\.ci\/.*\.mjs|tsconfig\.json)$/
 const TEST_PROGRAM = /^test\/.*(?<!\.test|\.config)\.ts$/

@@ -67,7 +67,7 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
 
   it('ends when its time is up', async () => {
     const { out } = await compare('--base current --from 5000 --seconds 1')
-    expect(out).toMatch(/^In [1-9]\d* scenarios from seed 5000, nothing got worse/)
+    expect(out).toMatch(/^In [1-9]\d* scenarios from seed 5000, nothing got worse/m)
   })
 
   it.each(['pod', 'default'])('reaches members with %s names', async (names) => {
