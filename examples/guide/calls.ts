@@ -15,6 +15,6 @@ await cluster.waitFor('worker', { timeoutMs: 10_000, signal }) // without timeou
 await cluster.method('status').call('worker', 'emails', { timeoutMs: 1000, signal })
 await cluster.ask('worker', 'status', { timeoutMs: 1000, local: false, signal })
 cluster.askAll('status', { timeoutMs: 1000, to: () => true, signal })
-await cluster.leave({ timeoutMs: 1000, signal })
+await cluster.leave({ timeoutMs: 8000, signal })
 // #endregion
 await worker.leave()

@@ -20,25 +20,33 @@ export function handlerContextOf(
   return { handedOver, onError: (error) => void report(error) }
 }
 
-/**
- * Wraps a user's handler, so that what it throws or rejects with goes to the context and never reaches the caller.
- * For an async handler, the wrapper returns a promise that resolves when that has settled.
- */
+/** A user's handler that neither throws nor rejects. For an async one, it returns a promise that resolves when that has settled. */
+export interface Isolated<Values extends unknown[]> {
+  (...values: Values): Promise<unknown> | undefined
+  /** The handler is an async function, or has returned a promise before. */
+  isAsync: boolean
+}
+
+/** Wraps a user's handler, so that what it throws or rejects with goes to the context and never reaches the caller. */
 export function isolate<Values extends unknown[]>(
   handler: (...values: Values) => unknown,
   context: HandlerContext,
-): (...values: Values) => Promise<unknown> | undefined {
+): Isolated<Values> {
   checkHandler(handler)
-  return (...values) => {
+  const isolated = (...values: Values): Promise<unknown> | undefined => {
     context.handedOver()
     try {
       const result = handler(...values)
-      if (isThenable(result)) return settlementOf(result, context, values)
+      if (!isThenable(result)) return undefined
+      isolated.isAsync = true
+      return settlementOf(result, context, values)
     } catch (error) {
       context.onError(error, values)
+      return undefined
     }
-    return undefined
   }
+  isolated.isAsync = Reflect.get(handler, Symbol.toStringTag) === 'AsyncFunction'
+  return isolated
 }
 
 /** A query builder runs its query at each call of `then`, so this is the only one. */

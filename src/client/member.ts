@@ -1,6 +1,6 @@
 /** What users see of a member, present or gone: frozen snapshots, never live records. */
 import type { LeaveReason } from '../protocol/outbox.ts'
-import { type Address, addressText, type Claim, saysBusy, saysEnded, saysHung, startOf } from '../protocol/types.ts'
+import { type Address, addressText, type Claim, saysBusy, saysEnded, saysHung, saysLeaving, startOf } from '../protocol/types.ts'
 import type { Gone } from '../runtime/port.ts'
 import { forgetMetadata } from '../wire/metadata.ts'
 
@@ -31,12 +31,17 @@ export interface Member<M = unknown> {
    */
   readonly busy?: boolean
   /**
+   * True while it finishes its work after `leave()`, and otherwise absent. It still replies, but give it no new work: `ownersOf`,
+   * `oldestOf` and pools skip it. A change is an `update`, and the `leave` event follows. A member without handlers leaves at once.
+   */
+  readonly leaving?: boolean
+  /**
    * True while this member cannot open a new flow to a peer that others reach, as in a partial partition, and otherwise absent.
    * Your own connections to it are then likely to fail. It is this member's own observation. A change is an `update`.
    * A stateful firewall is found only after `probe()`.
    */
   readonly indirect?: boolean
-  /** Rises each time the member changes its metadata, address, keys or `busy`, or refutes a suspicion. */
+  /** Rises each time the member changes its metadata, address, keys, `busy` or `leaving`, or refutes a suspicion. */
   readonly incarnation: number
   /** When it started, by its own clock, in milliseconds since 1970. 0 for a cluster's own `self` before it has started. */
   readonly startedAtMs: number
@@ -59,7 +64,8 @@ export function memberOf<M>(known: Pick<Claim, 'name' | 'instance' | 'incarnatio
   const { name, instance, incarnation, address } = known
   const { host, port } = address
   const fields = { name, instance, host, port, address: addressText(address), metadata, state, incarnation, startedAtMs: startOf(known), returns }
-  const member = Object.freeze(saysBusy(known) ? { ...fields, busy: true } : fields)
+  const flagged = saysBusy(known) ? { ...fields, busy: true } : fields
+  const member = Object.freeze(saysLeaving(known) ? { ...flagged, leaving: true } : flagged)
   made.set(known, member)
   return member
 }
@@ -71,7 +77,7 @@ export function forgetMember(known: Claim): void {
 }
 
 /** A copy of the member with something changed. */
-export function changed<M>(member: Member<M>, change: Partial<Pick<Member<M>, 'state' | 'metadata' | 'indirect'>>): Member<M> {
+export function changed<M>(member: Member<M>, change: Partial<Pick<Member<M>, 'state' | 'metadata' | 'indirect' | 'leaving'>>): Member<M> {
   return Object.freeze({ ...member, ...change })
 }
 

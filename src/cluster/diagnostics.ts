@@ -8,11 +8,7 @@ import { channel } from 'node:diagnostics_channel'
 import { debuglog } from 'node:util'
 import type { RollcallError } from '../errors.ts'
 import type { Member } from '../client/member.ts'
-import type { Message } from '../client/message.ts'
-import type { MemberEvent } from '../client/view.ts'
-
-/** What happened to another member, or what its service has said: `events()` yields these. */
-export type ClusterEvent<M = unknown, D = unknown> = MemberEvent<M> | { readonly type: 'message'; readonly member: Member<M>; readonly message: Message<M, D> }
+import type { ClusterEvent } from '../client/message.ts'
 
 /** What a cluster tells: what others did, a warning, or its own end. */
 export type Notice<M = unknown, D = unknown> =

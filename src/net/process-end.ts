@@ -6,7 +6,7 @@
  * thread ends so. It does not after a signal that nobody listens to, after `abort()`, or when memory has run out.
  */
 import { constants } from 'node:os'
-import type { LeaveSignal } from '../surroundings.ts'
+import type { LeaveSignal, SignalListener as Leave } from '../surroundings.ts'
 import { deferRaise, hideDuringDelivery, isShared, listenFirst, marked } from './shared-signal.ts'
 
 /** Bound: the clusters that run in this process. */
@@ -32,9 +32,6 @@ export function atExit(last: () => void): () => void {
   }
 }
 
-/** `ends`: the process ends when this has resolved. Called a second time if other listeners decide so. */
-type Leave = (ends: boolean) => Promise<unknown>
-
 /** One signal, and what comes before it takes effect. */
 class HeardSignal {
   readonly #signal: LeaveSignal
@@ -43,7 +40,7 @@ class HeardSignal {
   readonly #leaves = new Set<Leave>()
   #stopListening: (() => void) | undefined
   /** They are leaving because of it. */
-  #ending = false
+  #ending: { readonly leaves: readonly Leave[]; ends: boolean } | undefined
   readonly #heard = marked(() => void this.#end())
 
   constructor(signal: LeaveSignal, state: SignalState) {
@@ -63,7 +60,7 @@ class HeardSignal {
 
   /** Until all have left too, so that the same signal, sent once more, does not cut that short. */
   #listen(): void {
-    if (this.#leaves.size > 0 || this.#ending) {
+    if (this.#leaves.size > 0 || this.#ending !== undefined) {
       this.#stopListening ??= listenFirst(this.#signal, this.#heard)
     } else {
       this.#stopListening?.()
@@ -72,29 +69,40 @@ class HeardSignal {
   }
 
   async #end(): Promise<void> {
-    if (this.#ending) return
-    this.#ending = true
-    const leaves = [...this.#leaves]
-    let ends = !isShared(this.#signal)
-    const leaveAll = (): Promise<unknown> => Promise.allSettled(leaves.map((leave) => leave(ends)))
+    if (this.#ending !== undefined) return void this.#leaveAll(this.#signal)
+    const ending = (this.#ending = { leaves: [...this.#leaves], ends: !isShared(this.#signal) })
     let stopDeferring: (() => void) | undefined
-    if (!ends) {
+    if (!ending.ends) {
       hideDuringDelivery(this.#signal, this.#heard)
       // Not within the delivery, where one listener may undo another's raise.
-      const announce = (): void => queueMicrotask(() => void (ends && leaveAll()))
+      const announce = (): void => queueMicrotask(() => void (ending.ends && this.#leaveAll()))
       stopDeferring = deferRaise(this.#signal, (isDue) => {
-        ends = isDue
+        ending.ends = isDue
         announce()
       })
       // Ahead of whatever the leave itself queues, such as the rejection of start().
       announce()
     }
-    await leaveAll()
+    const failure = (await this.#leaveAll(this.#signal)).find((result) => result.status === 'rejected')
     stopDeferring?.()
-    this.#ending = false
+    this.#ending = undefined
     this.#listen()
-    if (ends) endBy(this.#signal, this.#state)
+    if (failure !== undefined) fail(failure.reason, ending.ends)
+    else if (ending.ends) endBy(this.#signal, this.#state)
   }
+
+  #leaveAll(signal?: LeaveSignal): Promise<PromiseSettledResult<unknown>[]> {
+    const { leaves = [], ends = false } = this.#ending ?? {}
+    return Promise.allSettled(leaves.map((leave) => leave(ends, signal)))
+  }
+}
+
+/** The signal must end the process even if a handler of uncaught errors lets it go on. */
+function fail(error: unknown, ends: boolean): void {
+  if (ends) setImmediate(() => process.exit(1))
+  queueMicrotask(() => {
+    throw error
+  })
 }
 
 /** The first process of a container. The system spares it all signals that it does not listen to, its own too. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster, type LeaveOptions } from '../../src/cluster/cluster.ts'
 import type { StartOptions } from '../../src/cluster/start.ts'
-import type { WaitOptions } from '../../src/cluster/listeners.ts'
+import type { WaitOptions } from '../../src/cluster/waits.ts'
 import { type ClusterOptions, resolveOptions } from '../../src/cluster/options.ts'
 import { type ProfileSettings, SETTING_NAMES } from '../../src/protocol/settings/settings.ts'
 import { isSealed } from '../../src/wire/header.ts'

@@ -66,7 +66,8 @@ const LIFE_CYCLE: Record<string, Call> = {
 }
 
 const MEMBERSHIP: Record<string, Call> = {
-  'Cluster.setMetadata': { run: addField, refused: whenLeaving, outlastsEnd: true },
+  'Cluster.updateMetadata': { run: (s) => addField(s, 'update'), refused: whenLeaving, outlastsEnd: true },
+  'Cluster.setMetadata': { run: (s) => addField(s, 'set'), refused: whenLeaving, outlastsEnd: true },
   'Cluster.forget': { run: ({ cluster }) => cluster.forget(BYSTANDER), refused: whenClosed, outlastsEnd: true },
   'Cluster.probe': { run: ({ cluster }) => cluster.probe(PEER) },
   'Cluster.probe of itself': { run: ({ cluster }) => cluster.probe(cluster.self.name) },
@@ -300,14 +301,15 @@ export async function read(items: AsyncIterable<unknown>, most = Infinity): Prom
   for await (const _ of items) if (++count === most) break
 }
 
-/** Spreads the present metadata, as the manual does. After leave() the call has no effect. */
-function addField(s: Subject): Promise<void> {
+/** After leave() the call has no effect. */
+function addField(s: Subject, how: 'set' | 'update'): Promise<void> {
   const { cluster, metadata } = s
   const number = s.nextNumber()
   const field = { [`field${number % 8}`]: number }
   const isTooLate = s.hasLeaveReturned || whenLeaving(s)
   if (!isTooLate) Object.assign(metadata, field)
-  const gossiped = cluster.setMetadata({ ...cluster.self.metadata, ...field })
+  const gossiped =
+    how === 'update' ? cluster.updateMetadata(field) : cluster.setMetadata({ ...cluster.self.metadata, ...field })
   const problem = isTooLate ? 'setMetadata() has an effect after leave()' : 'self.metadata lacks a change'
   s.check(isDeepStrictEqual({ ...cluster.self.metadata }, metadata), problem)
   return gossiped

@@ -33,9 +33,10 @@ const UNCOMMENTED: Exemptions = {
   ],
   'sim/simulation/stranger.ts': ['Stranger.record', 'Stranger.send', 'Stranger.sent', 'TapedDatagram'],
   'src/client/member.ts': ['DepartedMember', 'Member.state'],
+  'src/client/message.ts': ['ClusterEvent'],
   'src/client/view.ts': ['MemberEvent'],
   'src/cluster/cluster.ts': ['Cluster.leave', 'Cluster.pool'],
-  'src/cluster/diagnostics.ts': ['ClusterEvent', 'DiagnosticsMessage.self', 'Notice'],
+  'src/cluster/diagnostics.ts': ['DiagnosticsMessage.self', 'Notice'],
   'src/cluster/options.ts': ['AddressOptions.seeds', 'ObserverOptions', 'OptionsWithKeySource.keys', 'TextForms'],
   'src/cluster/stats.ts': ['ClusterStats.protocol'],
   'src/errors.ts': ['NameConflictError', 'RollcallError'],
@@ -64,8 +65,8 @@ const WITHOUT_DEFAULT: Exemptions = {
   'sim/network/link-options.ts': ['LinkOptions.slowPairs.addMs', 'LinkOptions.slowPairs.factor'],
   'sim/play/shrink.ts': ['ShrinkOptions.onProgress'],
   'src/cluster/choices.ts': ['OwnersOptions.zone'],
-  'src/cluster/cluster.ts': ['LeaveOptions.signal'],
-  'src/cluster/listeners.ts': ['WaitOptions.signal'],
+  'src/cluster/leave.ts': ['LeaveOptions.signal'],
+  'src/cluster/waits.ts': ['WaitOptions.signal'],
   'src/cluster/options.ts': ['AddressOptions.seeds', 'BaseOptions.advertise.host', 'ObserverOptions.metadata'],
 }
 

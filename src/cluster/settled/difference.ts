@@ -11,6 +11,7 @@ export function isUnchanged<M>(member: Member<M>, previous: Member<M> | undefine
     member.name === previous?.name &&
     member.instance === previous.instance &&
     member.address === previous.address &&
+    member.leaving === previous.leaving &&
     isDeepStrictEqual(member.metadata, previous.metadata)
   )
 }

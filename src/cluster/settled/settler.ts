@@ -64,8 +64,9 @@ export class Settler<M> {
     this.#timer?.cancel()
   }
 
-  /** Updates can begin a burst but not prolong it, or metadata that changes often would delay every view. */
+  /** Updates other than `leaving` can begin a burst but not prolong it, or metadata that changes often would delay every view. */
   #startsWait(event: MemberEvent<M>): boolean {
+    if (event.type === 'update' && event.member.leaving !== event.previous.leaving) return true
     if (event.type === 'update') return this.#quietAt === Infinity && !isUnchanged(event.member, event.previous)
     return event.type === 'join' || event.type === 'leave'
   }

@@ -1,117 +1,112 @@
-/** Runs the service's handlers for the broadcasts of admitted senders, in the inbox's time slices. */
+/** Queues the broadcasts of admitted senders for the inbox. Gossip has no backpressure, so the queue has a bound of its own. */
 import type { ClientContext } from '../../client/client.ts'
-import { Early } from '../../client/early.ts'
+import { MESSAGE_BYTES } from '../../client/intake/footprint.ts'
+import { SHARED_TURN } from '../../client/intake/inbox.ts'
+import { type Entry, STAGE, type Stage, StageCounts } from '../../client/intake/work.ts'
 import type { Member } from '../../client/member.ts'
-import type { MemberEvent } from '../../client/view.ts'
-import type { PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
-import type { Claim } from '../../protocol/types.ts'
+import type { Delivery } from './commands.ts'
 import { costOf } from './kept.ts'
-import type { Author, Delivery, BroadcastCommand } from './commands.ts'
 
-/** Memory for broadcasts that wait for slow handlers. Gossip has no backpressure, so any more are dropped. */
+/** Memory for broadcasts that wait for slow handlers. Any more are dropped. */
 export const UNHANDLED_BYTES: number = 32 * 1024 * 1024
 
-/** Unlisted senders whose admission is remembered. Beyond that, `admit` is asked again. */
-const ADMISSIONS_LIMIT = 1024
+/** Authors that have ended in place of their join. They matter only while their broadcasts are held. */
+const ENDED_LIMIT = 256
 
-/** All broadcasts share one turn in the inbox. No member has this name, so no stream is paused for them. */
-const INBOX_NAME = ''
-
-export interface DeliveryParts<M> extends ClientContext<M, BroadcastCommand> {
-  /** The member, if it is listed or has recently departed. */
-  readonly memberOf: (author: Author) => Member<M> | undefined
-  /** A broadcast was dropped because its sender is not admitted. */
-  readonly onHidden: (name: string) => void
+export interface DeliveryParts<M> extends Pick<ClientContext<M, unknown>, 'intake' | 'lifecycle' | 'losses'> {
   /** Runs the service's handlers within the call. */
-  readonly deliver: (delivery: Delivery, from: Member<M>) => void
+  readonly deliver: (delivery: Delivery, from: Member<M>, stage: Stage) => void
+  readonly onOverflow: () => void
 }
 
-type Queued<M> = readonly [Delivery, Member<M>]
+interface Queued<M> {
+  readonly delivery: Delivery
+  readonly from: Member<M>
+  readonly stage: Stage
+}
 
-export class Deliveries<M> {
+export class Deliveries<M> implements Entry {
   readonly #parts: DeliveryParts<M>
-  readonly #onOverflow: () => void
-  /** From hidden members, which an update of their metadata may yet admit. */
-  readonly #hidden: Early<Delivery>
-  /** From senders that are not listed, but that a peer has reported as running. Without a `join` in time, they are shown as gone. */
-  readonly #joining: Early<Queued<M>>
-  /** Key: instance, oldest first; undefined if refused. */
-  readonly #admissions = new BoundedMap<string, Member<M> | undefined>(ADMISSIONS_LIMIT)
   /** Requests go first, because their callers wait. Bound of both: {@link UNHANDLED_BYTES}. */
   readonly #requests = new Queue<Queued<M>>()
   readonly #broadcasts = new Queue<Queued<M>>()
+  readonly #stages = new StageCounts()
+  /** Key: instance. */
+  readonly #ended = new BoundedMap<string, true>(ENDED_LIMIT)
+  readonly #feed: () => void
   #bytes = 0
-  #hasEnded = false
 
-  constructor(parts: DeliveryParts<M>, onOverflow: () => void) {
-    this.#onOverflow = onOverflow
+  constructor(parts: DeliveryParts<M>) {
     this.#parts = parts
-    this.#hidden = new Early(parts.surroundings, ({ from }) => parts.onHidden(from.name))
-    this.#joining = new Early(parts.surroundings, (queued) => this.#enqueue(queued))
+    this.#feed = parts.intake.inbox.feed(SHARED_TURN, { hasNext: () => this.size > 0, next: () => this.#deliverNext() })
   }
 
   get size(): number {
     return this.#requests.size + this.#broadcasts.size
   }
 
+  /** No fence stops broadcasts, so a leave waits only for those that came before it. */
+  get stage(): Stage | undefined {
+    return this.#stages.earliest === STAGE.accepted ? STAGE.accepted : undefined
+  }
+
+  /**
+   * The broadcast of a hidden member waits, since an update of its metadata may yet admit it. So does that of an unlisted
+   * one that a peer has reported as running. Without a `join` in time, that author is shown as gone.
+   */
   add(delivery: Delivery): void {
-    const { unlisted, data } = delivery
-    const known = this.#parts.memberOf(delivery.from)
-    const from = known ?? (unlisted && this.#admitted(unlisted.claim))
-    if (from === undefined) this.#hidden.add(delivery, data.length)
-    else if (known === undefined && unlisted?.hasDeparted === false && !this.#parts.lifecycle.isLeaveCalled)
-      this.#joining.add([delivery, from], data.length)
-    else this.#enqueue([delivery, from])
+    const { intake, lifecycle, losses } = this.#parts
+    const { from: author, unlisted, data } = delivery
+    const stage = lifecycle.isDraining || lifecycle.isDeparting ? STAGE.late : STAGE.accepted
+    const known = intake.senders.find(author)
+    if (known !== undefined) return this.#enqueue({ delivery, from: known, stage })
+    const admitted = unlisted && intake.senders.admit(unlisted.claim)
+    const find = (): Member<M> | undefined => intake.senders.find(author) ?? admitted
+    const waitsForJoin = (): boolean =>
+      unlisted?.hasDeparted === false && !this.#ended.has(author.instance) && lifecycle.state !== 'leaving'
+    const isReady = (): boolean =>
+      intake.senders.find(author) !== undefined || (find() !== undefined && !waitsForJoin())
+    const pass = (): void => {
+      const from = find()
+      if (from === undefined) losses.onUnhandled(author.name, 'hidden')
+      else this.#enqueue({ delivery, from, stage })
+    }
+    if (isReady()) return pass()
+    const held = { bytes: MESSAGE_BYTES + data.length, stage, isReady, deliver: pass, drop: pass }
+    intake.hold.add(`broadcasts of ${author.instance}`, held)
   }
 
-  onPeer({ type, claim: { instance } }: PeerEvent, shown: MemberEvent<M> | undefined): void {
-    if (type === 'leave' && shown === undefined) this.#admissions.set(instance, undefined)
-    if (shown?.type !== 'join') return
-    this.#admissions.delete(instance)
-    this.release(instance)
-    for (const delivery of this.#hidden.all(({ from }) => from.instance === instance)) this.add(delivery)
-  }
-
-  /** That sender has joined or ended, so its broadcasts wait no longer. */
-  release(instance: string): void {
-    for (const queued of this.#joining.all(([{ from }]) => from.instance === instance)) this.#enqueue(queued)
-  }
-
-  /** This member will not stay for any join. Handlers must not run within leave(). */
-  onLeave(): void {
-    if (this.#joining.isEmpty) return
-    this.#parts.surroundings.handedOver()
-    void Promise.resolve().then(() => this.#joining.end())
+  /** That author was about to join, and has ended instead. */
+  onEnded(instance: string): void {
+    this.#ended.set(instance, true)
+    this.#parts.intake.hold.release()
   }
 
   /** Returns how many deliveries it has dropped. */
-  end(): number {
-    this.#hasEnded = true
-    this.#hidden.end()
-    this.#joining.end()
+  drop(): number {
     return this.#requests.drain().length + this.#broadcasts.drain().length
   }
 
-  readonly #deliverNext = (): void => {
-    const [delivery, from] = (this.#requests.size > 0 ? this.#requests : this.#broadcasts).shift() as Queued<M>
-    this.#bytes -= costOf(delivery)
-    this.#parts.deliver(delivery, this.#parts.view.sender(this.#parts.memberOf(delivery.from) ?? from))
-  }
-
   #enqueue(queued: Queued<M>): void {
-    const [delivery] = queued
-    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#onOverflow()
+    const { delivery, stage } = queued
+    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#parts.onOverflow()
     const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
     queue.push(queued)
     this.#bytes += costOf(delivery)
-    if (!this.#hasEnded) this.#parts.inbox.push(INBOX_NAME, this.#deliverNext)
+    this.#stages.add(stage, 1)
+    this.#feed()
+    if (this.size > 0) this.#parts.intake.work.add(this)
   }
 
-  #admitted(claim: Claim): Member<M> | undefined {
-    const { instance } = claim
-    if (!this.#admissions.has(instance)) this.#admissions.set(instance, this.#parts.view.unlisted(claim))
-    return this.#admissions.get(instance)
+  #deliverNext(): void {
+    const { intake, deliver } = this.#parts
+    const { delivery, from, stage } = (this.#requests.size > 0 ? this.#requests : this.#broadcasts).shift() as Queued<M>
+    this.#bytes -= costOf(delivery)
+    this.#stages.add(stage, -1)
+    deliver(delivery, intake.senders.asOfNow(from), stage)
+    if (this.size === 0) intake.work.delete(this)
+    else intake.work.onChange?.()
   }
 }

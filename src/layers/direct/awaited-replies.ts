@@ -16,7 +16,7 @@ const LATENCIES = 4
 const LEAST_PATIENCE_MS = 25
 
 /** The least timeout of what may be a long poll. */
-const POLL_TIMEOUT_MS = 10_000
+export const POLL_TIMEOUT_MS = 10_000
 
 /** An open request before the leave: one of the last two, or the last with a short timeout. */
 interface Latest {

@@ -7,7 +7,9 @@
  * A peer whose handlers are behind grants no credit, and that is the peer that could skip a request. So what the stream
  * does not deliver quickly is also sent once as a notice, which needs no credit.
  */
+import type { LayerContext } from '../../protocol/layer.ts'
 import type { Task } from '../../protocol/schedule.ts'
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { type Claim, type Instant, later } from '../../protocol/types.ts'
 import { type Channel, type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import type { Streams } from '../streams/layer.ts'
@@ -21,7 +23,12 @@ const NOTICE_DELAY_MS = 25
 const NOTICE_BURST = 8
 const NOTICE_PAUSE_MS = 100
 
+/** Cancellations are kept for so many removed peers, and so many for each. */
+const REMOVED_LIMIT = 256
+const KEPT_LIMIT = 4096
+
 interface Parts {
+  readonly members: LayerContext['members']
   readonly streams: Streams
   readonly emit: (event: DirectEvent) => void
   readonly onWritten: (name: string) => void
@@ -32,6 +39,8 @@ export class Cancellations implements ChannelHandlers, Task {
   readonly #channel: Channel
   /** The numbers for the next notices, oldest first. Key: name. Bound: the members, and one burst for each. */
   readonly #undelivered = new Map<string, number[]>()
+  /** For peers that were removed here. One that has only stalled goes on with its handlers when it returns. Key: instance. */
+  readonly #kept = new BoundedMap<string, readonly number[]>(REMOVED_LIMIT)
   #noticesAt = -Infinity as Instant
 
   constructor(parts: Parts) {
@@ -41,13 +50,18 @@ export class Cancellations implements ChannelHandlers, Task {
 
   send(name: string, numbers: readonly number[], now: Instant): void {
     for (const frame of framesOf(numbers)) {
-      if (!this.#channel.write(name, frame, now)) return
+      if (!this.#channel.write(name, frame, now)) return this.#keep(this.#parts.members.get(name)?.shown, numbers)
       this.#parts.onWritten(name)
     }
     if (this.#undelivered.size === 0) this.#noticesAt = Math.max(this.#noticesAt, now + NOTICE_DELAY_MS) as Instant
     const undelivered = this.#undelivered.get(name) ?? []
     undelivered.push(...numbers.slice(0, NOTICE_BURST * CANCEL_LIMIT - undelivered.length))
     this.#undelivered.set(name, undelivered)
+  }
+
+  afterJoin({ name, instance }: Claim, now: Instant): void {
+    const numbers = this.#kept.get(instance)
+    if (this.#kept.delete(instance)) this.send(name, numbers as readonly number[], now)
   }
 
   earliest(): Instant | undefined {
@@ -71,9 +85,17 @@ export class Cancellations implements ChannelHandlers, Task {
     if (this.#channel.queuedBytes(name) === 0) this.#undelivered.delete(name)
   }
 
-  /** The peer has usually removed this member too, which aborts its requests. */
-  onLost({ name }: Claim): void {
-    this.#undelivered.delete(name)
+  onLost(peer: Claim, frames: readonly Uint8Array[]): void {
+    this.#undelivered.delete(peer.name)
+    this.#keep(
+      peer,
+      frames.flatMap((frame) => decodeCancel(frame) ?? []),
+    )
+  }
+
+  #keep(peer: Claim | undefined, numbers: readonly number[]): void {
+    if (peer !== undefined)
+      this.#kept.set(peer.instance, (this.#kept.get(peer.instance) ?? []).concat(numbers).slice(-KEPT_LIMIT))
   }
 }
 

@@ -15,7 +15,7 @@ export const STREAMS_CLIENT: ClientDefinition<Client<unknown, StreamsEvent>> = {
 function onEvent(event: StreamsEvent, context: ClientContext<unknown, StreamsCommand>): void {
   if (event.type !== 'checkpoint') return warnAbout(event, context)
   const { name, checkpoint } = event
-  context.inbox.measure(name, (waitedMs) => context.post({ type: 'handled', name, checkpoint, waitedMs }))
+  context.intake.inbox.measure(name, (waitedMs) => context.post({ type: 'handled', name, checkpoint, waitedMs }))
 }
 
 function warnAbout(

@@ -1,4 +1,4 @@
-import type { InboxCommand } from '../../client/inbox.ts'
+import type { InboxCommand } from '../../client/intake/inbox.ts'
 import type { RouteEvent } from '../routes/routes.ts'
 import type { Checkpoint } from './grant.ts'
 import type { StallCause } from './stall-cause.ts'

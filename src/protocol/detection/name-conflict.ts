@@ -4,12 +4,15 @@ import type { MemberRules } from '../members/rules.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Claim, type Instance, type Instant, later, type Life } from '../types.ts'
+import { type Claim, type Instance, type Instant, later, type Life, saysLeaving } from '../types.ts'
 import { PredecessorWait } from './predecessor.ts'
 import type { Probe } from './prober.ts'
 
 /** Probe intervals between two conflicts. For the same rival this doubles each time. */
 export const CONFLICT_BACKOFF_INTERVALS = 10
+
+/** A holder that is leaving gives up its name within the default limit of a leave. */
+const LEAVER_WAIT_MS = 9000
 
 export interface NameConflictParts {
   /** See `EngineOptions`. */
@@ -86,7 +89,8 @@ export class NameConflict {
     this.#rival = claim
     this.#lastRival = claim.instance
     // A newcomer's name is often still held by its previous instance, which is not worth a warning.
-    const { memberRules, outbox, waitsForNameUntil } = this.#parts
+    const { memberRules, outbox } = this.#parts
+    const waitsForNameUntil = this.#waitsUntil(claim, now)
     outbox.tell(memberRules.announced ? { type: 'namesake', claim } : { type: 'name-contested' })
     if (!memberRules.announced && waitsForNameUntil !== undefined) {
       this.#predecessor = new PredecessorWait(waitsForNameUntil)
@@ -131,6 +135,13 @@ export class NameConflict {
   onGone({ target }: Probe, now: Instant): void {
     this.#silentRival = target.instance
     this.#settle(true, now)
+  }
+
+  #waitsUntil(holder: Claim, now: Instant): Instant | undefined {
+    const { waitsForNameUntil } = this.#parts
+    return saysLeaving(holder)
+      ? (Math.max(waitsForNameUntil ?? now, now + LEAVER_WAIT_MS) as Instant)
+      : waitsForNameUntil
   }
 
   /** Returns whether another probe was scheduled. */

@@ -30,7 +30,7 @@ import { updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import {
-  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, type Life, sameAddress, saysBusy, saysEnded, startOf, type Update,
+  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, LEAVING_BIT, type Life, sameAddress, saysBusy, saysEnded, saysLeaving, startOf, type Update,
 } from '../types.ts'
 import { compareClaims, namesakeRule, sameContents, saysLiving } from './precedence.ts'
 import { onAck, onLivingClaim, onProbeFailed, onRemoved, resetBackoff } from './reachability.ts'
@@ -382,6 +382,13 @@ export class MemberRules {
     this.#removedAs = this.#warnedAs = this.#self.incarnation
   }
 
+  /** Claims that this member is leaving. False if no peer is to be told. It introduces that claim itself, so it is not gossiped. */
+  markLeaving(now: Instant): boolean {
+    const isToTell = this.raise({ features: (this.#self.features ?? 0) | LEAVING_BIT }, this.#self.incarnation, now) && this.announced && !this.observes
+    if (isToTell) this.#piggyback(firstHand(this.#self), now)
+    return isToTell
+  }
+
   /** Claims that this member has left. No claim heard afterwards is refuted. */
   depart(now: Instant, leaveBits?: number): void {
     this.#speak({ ...inState(this.#self, 'left'), features: leaveBits }, now)
@@ -613,9 +620,9 @@ function isSameIncarnation(one: Life, other: Life): boolean {
   return one.instance === other.instance && one.incarnation === other.incarnation
 }
 
-/** Whether the user gets an `update`. `busy` stays out of `sameContents`, which also detects clones. */
+/** Whether the user gets an `update`. `busy` and `leaving` stay out of `sameContents`, which also detects clones. */
 function showsChange(previous: Claim, claim: Claim): boolean {
-  return !sameContents(previous, claim) || saysBusy(previous) !== saysBusy(claim)
+  return !sameContents(previous, claim) || saysBusy(previous) !== saysBusy(claim) || saysLeaving(previous) !== saysLeaving(claim)
 }
 
 /** Whether the claim only raises the incarnation of a peer that nobody here suspects. */

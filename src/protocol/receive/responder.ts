@@ -20,6 +20,7 @@ import {
   type Life,
   type Message,
   sameAddress,
+  saysLeaving,
 } from '../types.ts'
 import type { Received } from './classify.ts'
 
@@ -110,7 +111,7 @@ export class Responder {
     const reply = { ...ack, counterPing: introductions.awaits(sender) ? undefined : proofs.counterPing(sender) }
     introductions.onIntroduction(sender, now)
     const hasLeft = memberRules.self.state === 'left'
-    const isNews = hasLeft || (memberRules.announced && received.reportsRemoval)
+    const isNews = hasLeft || (memberRules.announced && (received.reportsRemoval || saysLeaving(memberRules.self)))
     const self = isNews ? members.get(members.self) : undefined
     // As many bytes as the ping has are set aside for the ack.
     const excess = self && Math.max(0, writer.weigh(reply) + codec.encodeUpdate(self).length - received.size)

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import type { Cluster } from '../../../src/cluster/cluster.ts'
-import { Early, EARLY_MS } from '../../../src/client/early.ts'
+import { HOLD_MS } from '../../../src/client/intake/hold.ts'
 import type { Message } from '../../../src/client/message.ts'
 import { Town } from '../../cluster/virtual-clusters.ts'
 
@@ -48,7 +48,7 @@ describe('A member that is hidden', () => {
   it('is heard once it is listed, if that is soon, and never hours later', async () => {
     const { town, hidden, heard } = await choosyPair()
     hidden.send('m0', 'outdated')
-    await town.run(EARLY_MS)
+    await town.run(HOLD_MS)
     hidden.send('m0', 'recent')
     await town.settled(hidden.setMetadata('ready'))
     await town.run(1000)
@@ -78,7 +78,7 @@ describe('A service that listens late', () => {
     const town = new Town()
     const [a, b] = await town.members(2)
     a.send('m1', 'outdated')
-    await town.run(EARLY_MS)
+    await town.run(HOLD_MS)
     for (const data of ['one', 'two']) {
       a.send('m1', data)
       await town.run(10)
@@ -183,18 +183,5 @@ describe('An answer that readMessage refuses', () => {
     const refusal = { code: 'ROLLCALL_MESSAGE', message: 'the reply from "m1" cannot be read (not understood)', cause: new TypeError('not understood') }
     await expect(town.settled(asker.ask('m1', '?'))).rejects.toMatchObject(refusal)
     expect(asker.stats().refused.messages).toBe(2)
-  })
-})
-
-describe('Messages that wait', () => {
-  it('are gone through once, also if one has to wait again: its sender may have given another name than the member has', () => {
-    const early = new Early<number>({ now: () => 0, timer: () => ({ cancel() {} }) })
-    for (const item of [1, 2, 3]) early.add(item)
-    const seen: number[] = []
-    for (const item of early.all((each) => each !== 2)) {
-      seen.push(item)
-      early.add(item)
-    }
-    expect([seen, early.all(() => true)]).toEqual([[1, 3], [2, 1, 3]])
   })
 })

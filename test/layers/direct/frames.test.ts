@@ -20,6 +20,7 @@ it.each([
   ['04c0', { type: 'end', data }],
   ['05ffeeddccbbaa0474616b65c0', { type: 'ask', number: 0xffee_ddcc_bbaa, method: 'take', data }],
   [`06000000000001${asker}c0`, { type: 'reply', number: 1, asker, isFailure: true, data }],
+  ['07c0', { type: 'fence', data }],
 ])('The frame %s has the documented format, and is ignored if its header is truncated', (hex, frame) => {
   const bytes = encodeFrame(frame)
   expect([Buffer.from(bytes).toString('hex'), decodeFrame(bytes), costOf(bytes)]).toEqual([
@@ -31,7 +32,7 @@ it.each([
 })
 
 it('A frame of an unknown type is ignored', () => {
-  expect(decodeFrame(new Uint8Array(32).fill(7))).toBeUndefined()
+  expect(decodeFrame(new Uint8Array(32).fill(8))).toBeUndefined()
   expect(decodeCancel(new Uint8Array(7).fill(1))).toBeUndefined()
 })
 

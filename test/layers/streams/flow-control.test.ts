@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Channel, costOf } from '../../../src/layers/streams/channel.ts'
 import { CreditPool } from '../../../src/layers/streams/credit.ts'
-import { Inbox } from '../../../src/client/inbox.ts'
+import { Inbox } from '../../../src/client/intake/inbox.ts'
 import { BURST_ENTRIES_LIMIT, PAYLOAD_LIMIT, TOTAL_QUEUE_LIMIT } from '../../../src/layers/streams/limits.ts'
 import { realSurroundings } from '../../../src/net/surroundings.ts'
 import { FakeSurroundings } from '../../cluster/fakes.ts'

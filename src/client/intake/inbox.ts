@@ -1,11 +1,22 @@
-import { Queue } from '../protocol/tools/queue.ts'
-import type { Surroundings, Timer } from '../surroundings.ts'
+import { Queue } from '../../protocol/tools/queue.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
 
 /** How long message handlers may run before the event loop gets to read the socket again. */
 export const SLICE_MS = 20
 
 /** A backlog gets as long as the service's other work has just taken, up to this, so a busy loop cannot starve it. */
 const LONGEST_SLICE_MS = 150
+
+/** The turn of all deliveries that no stream brings. No member has this name, so no stream is paused for them. */
+export const SHARED_TURN = ''
+
+/** A queue of deliveries that is kept elsewhere. */
+export interface Feed {
+  /** Whether the next delivery can begin now. */
+  hasNext(): boolean
+  /** Must not throw. */
+  next(): void
+}
 
 /** For the streams: the service is behind with that peer's messages, or has caught up. */
 export interface InboxCommand {
@@ -20,7 +31,7 @@ interface InboxContext {
 }
 
 /**
- * Runs the service's handlers for messages from streams, in time slices.
+ * Starts the service's handlers for messages, in time slices.
  *
  * One datagram can hold hundreds of messages, so credit alone does not keep slow handlers from delaying probes. What
  * does not fit into a slice waits here, peers take turns, and a peer with a backlog gets no credit.
@@ -46,15 +57,51 @@ export class Inbox {
     this.#context = context
   }
 
+  /** Whether a delivery would begin at once. */
+  get hasTime(): boolean {
+    return this.#backlogs.size === 0 && this.#leftMs > 0
+  }
+
   /** Calls `deliver`, which must not throw, now or in a later slice. One peer's deliveries keep their order. */
   push(name: string, deliver: () => void): void {
-    if (this.#backlogs.size === 0 && this.#leftMs > 0) return this.#run(deliver)
+    if (this.hasTime) return this.#run(deliver)
     const known = this.#backlogs.get(name)
     const backlog = known ?? new Queue()
     backlog.push(deliver)
     if (known !== undefined) return
     this.#backlogs.set(name, backlog)
     this.#context.post({ type: 'pause', name })
+  }
+
+  /** Gives the feed one delivery in each turn of that name. Call the result whenever the feed may have a next one. */
+  feed(name: string, feed: Feed): () => void {
+    let isQueued = false
+    let isPushing = false
+    const turn = (): void => {
+      isQueued = false
+      if (feed.hasNext()) feed.next()
+      push()
+    }
+    // A loop, since a turn that begins at once would otherwise nest the next.
+    const push = (): void => {
+      if (isPushing) return
+      isPushing = true
+      while (!isQueued && !this.#hasEnded && feed.hasNext()) {
+        isQueued = true
+        this.push(name, turn)
+      }
+      isPushing = false
+    }
+    return push
+  }
+
+  /** For a handler that has settled. Handlers that await only promises follow each other before any estimate is corrected. */
+  chargeMicrotasks(): void {
+    const { surroundings } = this.#context
+    if (this.#unsettled === 0 || surroundings.afterMicrotasks === undefined) return
+    const now = surroundings.now()
+    this.#charge(now - this.#lastWorkAt)
+    this.#lastWorkAt = now
   }
 
   /** Makes what is pushed from now on wait for the next slice. */

@@ -1,9 +1,10 @@
+/** Converts between the service's values and the payloads of messages, requests and broadcasts. */
 import { atOnce, printed } from '../../checks.ts'
 import { RollcallError } from '../../errors.ts'
 import { type EncodedMetadata, encodePlain } from '../../wire/metadata.ts'
-import type { Decoded } from '../payload/format.ts'
-import { decodeDirectPayload, encodeDirectPayload } from '../payload/message.ts'
-import { MESSAGE_LIMIT } from '../payload/datagram.ts'
+import type { Decoded } from './format.ts'
+import { decodeDirectPayload, encodeDirectPayload } from './message.ts'
+import { MESSAGE_LIMIT } from './datagram.ts'
 
 /** A validator of the user's. */
 export type Read = (raw: unknown) => unknown

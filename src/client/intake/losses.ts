@@ -1,5 +1,4 @@
-import type { Warn } from '../../client/client.ts'
-import type { MessagingStats } from './stats.ts'
+import type { Warn } from '../warn.ts'
 
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',
@@ -10,9 +9,11 @@ const UNHANDLED = {
 const FULL =
   'its queue is full; send it again later when send() returns false, or await ask() or publish(), which wait for room'
 
-/** Counts the direct messages that are dropped, and warns about them. */
+type Counter = 'sent' | 'received' | 'repliesSent' | 'repliesReceived' | 'rejected' | 'lost' | 'unhandled'
+
+/** Counts the messages of the `message` event and of methods, and warns about those that are dropped. */
 export class Losses {
-  readonly stats: Record<Exclude<keyof MessagingStats, 'calls' | 'handled'>, number> = {
+  readonly stats: Record<Counter, number> = {
     sent: 0,
     received: 0,
     repliesSent: 0,
@@ -54,8 +55,8 @@ export class Losses {
     )
   }
 
-  onUnhandled(name: string, why: keyof typeof UNHANDLED, count: number = 1): void {
-    this.stats.unhandled += count
+  onUnhandled(name: string, why: keyof typeof UNHANDLED): void {
+    this.stats.unhandled++
     this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}`)
   }
 

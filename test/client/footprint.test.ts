@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { footprintOf } from '../../src/cluster/footprint.ts'
+import { footprintOf } from '../../src/client/intake/footprint.ts'
 
 it('Small objects count far more than their encoded size, and bytes do not', () => {
   const records = Array.from({ length: 1000 }, () => ({ x: 1, y: 2 }))

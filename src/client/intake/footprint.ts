@@ -1,7 +1,7 @@
-import { isPlainObject } from '../input/realm.ts'
+import { isPlainObject } from '../../input/realm.ts'
 
 /** What a message that waits holds beyond its data: the event, the message and its `reply`. */
-const MESSAGE_BYTES = 512
+export const MESSAGE_BYTES = 512
 
 /** The same for one that waits encoded, roughly. With more, a burst of 64 MiB of tiny messages would not fit. */
 export const PACKED_MESSAGE_BYTES = 240

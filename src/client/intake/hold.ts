@@ -1,0 +1,165 @@
+/**
+ * Messages that cannot be delivered yet: their sender is not admitted, or their handler does not exist. They are kept
+ * for a moment, as their senders will not repeat them.
+ *
+ * A held message is released through the inbox, and it does not expire once it is ready.
+ */
+import { Queue } from '../../protocol/tools/queue.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
+import { type Inbox, SHARED_TURN } from './inbox.ts'
+import type { Entry, Stage, Work } from './work.ts'
+
+/** The memory of all held messages together. The largest message fits, whatever it holds. */
+export const HOLD_BYTES_LIMIT: number = 128 * 1024 * 1024
+
+/** Long enough for a member to be listed here, or for a service to get ready after start(). */
+export const HOLD_MS = 5000
+
+export interface Held {
+  /** The memory that it holds. */
+  readonly bytes: number
+  readonly stage: Stage
+  /** Whether what it waits for exists now. */
+  isReady(): boolean
+  /** Called in a turn of the inbox. */
+  deliver(): void
+  /** It has waited for too long, there is no room, or the cluster has closed. */
+  drop(): void
+}
+
+interface Line {
+  readonly key: string
+  /** Oldest first. */
+  readonly items: Queue<{ readonly item: Held; readonly since: number }>
+  bytes: number
+  readonly release: () => void
+}
+
+interface HoldContext {
+  readonly surroundings: Pick<Surroundings, 'now' | 'timer'>
+  readonly unref: boolean
+  readonly inbox: Inbox
+  readonly work: Work
+}
+
+export class Hold implements Entry {
+  readonly #context: HoldContext
+  /** The messages of one key keep their order. Bound: {@link HOLD_BYTES_LIMIT}. */
+  readonly #lines = new Map<string, Line>()
+  #bytes = 0
+  #expiry: Timer | undefined
+  #release: Timer | undefined
+
+  constructor(context: HoldContext) {
+    this.#context = context
+  }
+
+  /** A leave waits only for the messages that are being released. */
+  get stage(): Stage | undefined {
+    let earliest: Stage | undefined
+    for (const line of this.#lines.values()) {
+      const stage = readyItemOf(line)?.stage
+      if (stage !== undefined && stage < (earliest ?? Infinity)) earliest = stage
+    }
+    return earliest
+  }
+
+  /** A later message of that key must not overtake the held ones. */
+  has(key: string): boolean {
+    return this.#lines.size > 0 && this.#lines.has(key)
+  }
+
+  /** `turn` is the name under which the inbox delivers the messages of that key. */
+  add(key: string, item: Held, turn: string = SHARED_TURN): void {
+    const line = this.#lines.get(key) ?? this.#open(key, turn)
+    line.items.push({ item, since: this.#context.surroundings.now() })
+    line.bytes += item.bytes
+    this.#bytes += item.bytes
+    // From the longest line, so that a flood from a hidden member does not displace the messages of others.
+    while (this.#bytes > HOLD_BYTES_LIMIT)
+      this.#shift([...this.#lines.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))).drop()
+    this.#armExpiry()
+  }
+
+  /** For a caller that has a turn of the inbox. With one message out for each that comes in, a line cannot grow. */
+  deliverNext(key: string): void {
+    const line = this.#lines.get(key)
+    if (line !== undefined && readyItemOf(line) !== undefined) this.#shift(line).deliver()
+  }
+
+  /** Hands the inbox the messages that have become ready. */
+  release(): void {
+    for (const line of this.#lines.values()) line.release()
+  }
+
+  /** The same in a later turn: whoever adds a handler does not expect that it is called at once. */
+  releaseSoon(): void {
+    const { surroundings, unref } = this.#context
+    const release = (): void => {
+      this.#release = undefined
+      this.release()
+    }
+    if (this.#lines.size > 0) this.#release ??= surroundings.timer(0, release, { unref })
+  }
+
+  /** Drops all that is held. */
+  end(): void {
+    for (const line of this.#lines.values()) while (line.items.size > 0) this.#shift(line).drop()
+  }
+
+  #open(key: string, turn: string): Line {
+    const { inbox, work } = this.#context
+    const release = inbox.feed(turn, {
+      hasNext: () => readyItemOf(line) !== undefined,
+      next: () => this.#shift(line).deliver(),
+    })
+    const line: Line = { key, items: new Queue(), bytes: 0, release }
+    this.#lines.set(key, line)
+    work.add(this)
+    return line
+  }
+
+  #shift(line: Line): Held {
+    const { item } = line.items.shift() as { readonly item: Held }
+    const { work } = this.#context
+    line.bytes -= item.bytes
+    this.#bytes -= item.bytes
+    if (line.items.size === 0) this.#lines.delete(line.key)
+    if (this.#lines.size > 0) work.onChange?.()
+    else this.#onEmpty()
+    return item
+  }
+
+  #onEmpty(): void {
+    this.#expiry?.cancel()
+    this.#release?.cancel()
+    this.#expiry = this.#release = undefined
+    this.#context.work.delete(this)
+  }
+
+  #armExpiry(): void {
+    if (this.#expiry !== undefined || this.#lines.size === 0) return
+    const { surroundings } = this.#context
+    const now = surroundings.now()
+    // A line that is ready now may have to wait again, if its handler is removed.
+    let since = now
+    for (const line of this.#lines.values())
+      if (readyItemOf(line) === undefined) since = Math.min(since, line.items.first?.since ?? now)
+    this.#expiry = surroundings.timer(Math.max(0, since + HOLD_MS - now) + 1, () => this.#expire(), { unref: true })
+  }
+
+  #expire(): void {
+    const oldest = this.#context.surroundings.now() - HOLD_MS
+    for (const line of this.#lines.values())
+      while ((line.items.first?.since ?? Infinity) < oldest && readyItemOf(line) === undefined) this.#shift(line).drop()
+    this.#expiry = undefined
+    // What waited behind a dropped message may be ready.
+    this.release()
+    this.#armExpiry()
+  }
+}
+
+function readyItemOf({ items }: Line): Held | undefined {
+  const item = items.first?.item
+  return item?.isReady() === true ? item : undefined
+}

@@ -1,0 +1,123 @@
+/**
+ * The one path of received messages, from a feature's client to the service's handlers.
+ *
+ * ```
+ * receive() ─► sender known? ─► inbox ─► handler exists? ─► handler ─► its promise settles
+ *                  └─► hold ──────┘           └─► hold ─► inbox ─┘
+ * ```
+ *
+ * Each waiting message and each running handler is in the registry (work.ts), with the stage that its arrival has given
+ * it (fences.ts).
+ */
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import type { Claim } from '../../protocol/types.ts'
+import type { MessageGate, Surroundings } from '../../surroundings.ts'
+import type { Member } from '../member.ts'
+import type { MemberEvent, View } from '../view.ts'
+import { Fences } from './fences.ts'
+import { MESSAGE_BYTES } from './footprint.ts'
+import { Hold } from './hold.ts'
+import { Inbox, type InboxCommand } from './inbox.ts'
+import { type Sender, Senders } from './senders.ts'
+import { type Entry, type Stage, Work } from './work.ts'
+
+/** What a feature does with its received messages. */
+export interface Receiver<M, Message> {
+  /** The size of a message that is to wait for its sender's admission. Without this, such a message is dropped at once. */
+  keep?(message: Message): number
+  /** Called in a turn of the inbox. */
+  deliver(message: Message, from: Member<M>, stage: Stage): void
+  drop?(message: Message, cause: 'hidden' | 'closed'): void
+}
+
+interface IntakeContext<M> {
+  readonly view: View<M>
+  readonly surroundings: Surroundings
+  readonly unref: boolean
+  readonly post: (command: InboxCommand) => void
+}
+
+export class Intake<M> {
+  readonly senders: Senders<M>
+  readonly fences: Fences
+  readonly work: Work
+  readonly inbox: Inbox
+  readonly hold: Hold
+  readonly #view: View<M>
+  readonly #gate: MessageGate | undefined
+
+  constructor(context: IntakeContext<M>) {
+    const { view, surroundings } = context
+    this.#view = view
+    this.#gate = surroundings.messageGate?.()
+    this.senders = new Senders(view)
+    this.fences = new Fences(view, surroundings)
+    this.work = new Work(surroundings)
+    this.inbox = new Inbox(context)
+    this.hold = new Hold({ ...context, inbox: this.inbox, work: this.work })
+  }
+
+  /** One sender's messages reach the receiver in their order. */
+  receive<Message>(sender: Sender, message: Message, receiver: Receiver<M, Message>): void {
+    const { name, instance } = sender
+    const stage = this.fences.stageOf(name)
+    const from = this.senders.find(sender)
+    this.fences.onProgress(name)
+    if (receiver.keep !== undefined && (from === undefined || this.hold.has(instance)))
+      return this.#holdForSender(sender, message, receiver, stage)
+    if (from === undefined) return receiver.drop?.(message, 'hidden')
+    if (this.inbox.hasTime) return this.inbox.push(name, () => this.#deliver(message, from, receiver, stage))
+    const arrival: Entry = { stage, end: () => receiver.drop?.(message, 'closed') }
+    this.work.add(arrival)
+    this.inbox.push(name, () => {
+      this.#deliver(message, from, receiver, stage)
+      this.work.delete(arrival)
+    })
+  }
+
+  /** Runs a handler in order with that sender's other direct messages, which the simulator may delay. */
+  throughGate(from: string, deliver: () => void): void {
+    if (this.#gate === undefined || from === this.#view.self.name) deliver()
+    else this.#gate.pass(from, deliver)
+  }
+
+  /** The simulator delays no message from now on. */
+  openGate(): void {
+    this.#gate?.open()
+  }
+
+  /** Messages follow from a member that has ended without a `join`. */
+  onUnlisted(claim: Claim): void {
+    this.senders.onUnlisted(claim)
+    this.hold.release()
+  }
+
+  onFence(name: string): void {
+    this.fences.onFence(name)
+    this.work.onChange?.()
+  }
+
+  /** The view must show the event already. Returns whether a departed instance has come back. */
+  onPeer(event: PeerEvent, shown: MemberEvent<M> | undefined): boolean {
+    this.fences.onPeer(event, shown?.type === 'join')
+    this.work.onChange?.()
+    return this.senders.onPeer(event, shown)
+  }
+
+  #deliver<Message>(message: Message, from: Member<M>, receiver: Receiver<M, Message>, stage: Stage): void {
+    receiver.deliver(message, this.senders.asOfNow(from), stage)
+    this.fences.onProgress(from.name)
+  }
+
+  #holdForSender<Message>(sender: Sender, message: Message, receiver: Receiver<M, Message>, stage: Stage): void {
+    const find = (): Member<M> | undefined => this.senders.find(sender)
+    const held = {
+      bytes: MESSAGE_BYTES + (receiver.keep?.(message) ?? 0),
+      stage,
+      isReady: () => find() !== undefined,
+      deliver: () => this.#deliver(message, find() as Member<M>, receiver, stage),
+      drop: () => receiver.drop?.(message, find() === undefined ? 'hidden' : 'closed'),
+    }
+    this.hold.add(sender.instance, held, sender.name)
+  }
+}

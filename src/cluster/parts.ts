@@ -1,0 +1,164 @@
+/** Creates the objects that one cluster consists of. The API (cluster.ts) calls them, and the session (session.ts) drives them. */
+import { Intake } from '../client/intake/intake.ts'
+import { Losses } from '../client/intake/losses.ts'
+import { Messages } from '../client/intake/messages.ts'
+import { Readers } from '../client/intake/readers.ts'
+import { STAGE } from '../client/intake/work.ts'
+import { handlerContextOf } from '../client/isolate.ts'
+import { Lifecycle } from '../client/lifecycle.ts'
+import type { Member } from '../client/member.ts'
+import { Admission, View } from '../client/view.ts'
+import type { Warn } from '../client/warn.ts'
+import { RollcallError } from '../errors.ts'
+import { STREAMS } from '../layers/streams/layer.ts'
+import type { OpenPort, Port, RuntimeEvent, RuntimeOptions } from '../runtime/port.ts'
+import { Warnings } from '../runtime/warnings.ts'
+import { inStartContext, type Surroundings } from '../surroundings.ts'
+import type { KeyRing } from '../wire/key-ring.ts'
+import { Clients } from './clients.ts'
+import { initialSelf, type OwnMetadata } from './identity.ts'
+import { KeyReloader } from './key-reloader.ts'
+import { Keys, newRing } from './keys.ts'
+import { Listeners } from './listeners.ts'
+import { warnOfTextKeys } from './mistakes.ts'
+import type { ResolvedOptions } from './options.ts'
+import { Pools } from './pool/pools.ts'
+import { PendingProbes } from './probes.ts'
+import { SettledViews } from './settled/views.ts'
+import { ViewCounters } from './stats.ts'
+
+/** How long probe() waits at most, in probe intervals: a crashed process is mostly gone by then. */
+const PROBE_INTERVALS = 2
+/** Longer than any process runs. */
+const HOLD_MS = 1e12
+
+export interface Parts<M = unknown, D = unknown> {
+  readonly options: ResolvedOptions<M, D>
+  readonly surroundings: Surroundings
+  readonly lifecycle: Lifecycle
+  readonly view: View<M>
+  readonly counters: ViewCounters
+  readonly warnings: Warnings
+  readonly warn: Warn
+  readonly listeners: Listeners<M, D>
+  readonly settled: SettledViews<M>
+  readonly intake: Intake<M>
+  readonly port: Port
+  readonly clients: Clients<M>
+  readonly probes: PendingProbes
+  readonly pools: Pools<M>
+  readonly ring: KeyRing
+  readonly keys: Keys
+  readonly keyReloader: KeyReloader | undefined
+  /** Keeps the process alive for a call that somebody waits for, even if the cluster does not keep it (`unref`). */
+  readonly keepAlive: <Value>(call: Promise<Value>) => Promise<Value>
+}
+
+export interface Blueprint<M, D> {
+  readonly options: ResolvedOptions<M, D>
+  readonly surroundings: Surroundings
+  readonly metadata: OwnMetadata<M>
+  readonly openPort: OpenPort
+}
+
+export function createParts<M, D>(blueprint: Blueprint<M, D>, onEvent: (event: RuntimeEvent) => void): Parts<M, D> {
+  const { options, surroundings, metadata, openPort } = blueprint
+  const { unref, observe, readMessage, readPresence } = options
+  const handlerContext = handlerContextOf(surroundings, options.onHandlerError)
+  const lifecycle = new Lifecycle(observe, () => intake.work.has(STAGE.late))
+  const warnings = new Warnings(surroundings, (warning) =>
+    inStartContext(surroundings, () => listeners.tell({ type: 'warning', warning })),
+  )
+  const warn: Warn = (key, code, message, more) => warnings.warn(key, () => new RollcallError(code, message, more))
+  const keepAlive: Parts['keepAlive'] = unref ? (call) => keptAlive(call, surroundings) : (call) => call
+  const counters = new ViewCounters()
+  const { refused } = counters
+  const self = initialSelf(options, surroundings, metadata.value)
+  const view = new View<M>(self, new Admission<M>(options, refused, warnings), { observes: observe })
+  const ring = newRing(options, surroundings)
+  const port = openPort(runtimeOptionsOf(blueprint, self, ring), onEvent)
+
+  const intake: Intake<M> = new Intake<M>({
+    view,
+    surroundings,
+    unref,
+    post: (command) => port.post({ type: 'layer', layer: STREAMS.name, command }),
+  })
+  const losses = new Losses(warn)
+  const readers = new Readers<M>({ view, surroundings, warnings, losses, work: intake.work })
+  const shared = { view, surroundings, handlerContext, unref, refused, warnings, warn, intake, losses }
+  const messages: Messages<M> = new Messages<M>({
+    ...shared,
+    readers,
+    readMessage,
+    onMessage: (notice) => listeners.onMessage(notice),
+  })
+  const listeners: Listeners<M, D> = new Listeners<M, D>({ ...shared, readers, messageHandlers: messages.handlers })
+  const clients = new Clients<M>(port, { ...shared, lifecycle, messages, readPresence, keepAlive })
+
+  const { probeIntervalMs } = options.settings
+  const probes = new PendingProbes(view, surroundings, PROBE_INTERVALS * probeIntervalMs, (name) =>
+    port.post({ type: 'probe', name }),
+  )
+  // A probe also resolves with true for a suspect, and without asking once this member leaves.
+  const answersProbe = async (name: string): Promise<boolean> =>
+    (await probe({ view, lifecycle, probes }, name)) && lifecycle.isActive && view.current(name)?.state === 'alive'
+  return {
+    ...{ options, surroundings, lifecycle, view, counters, warnings, warn, listeners, intake, port, clients, probes },
+    settled: new SettledViews<M>({ view, surroundings, unref }),
+    pools: new Pools<M>({ view, surroundings, warnings, probeIntervalMs, answersProbe }),
+    ...keysOf({ options, surroundings, lifecycle, warnings, port, ring }),
+    keepAlive,
+  }
+}
+
+/** Resolves with whether that peer is still a member. */
+export function probe<M>(
+  parts: Pick<Parts<M>, 'view' | 'lifecycle' | 'probes'>,
+  name: string,
+): Promise<boolean> | boolean {
+  const isMember = parts.view.get(name) !== undefined
+  return isMember && parts.lifecycle.outcomeOf('send') === 'works' ? parts.probes.add(name) : isMember
+}
+
+function keysOf<M, D>(
+  parts: Pick<Parts<M, D>, 'options' | 'surroundings' | 'lifecycle' | 'warnings' | 'port' | 'ring'>,
+): Pick<Parts, 'ring' | 'keys' | 'keyReloader'> {
+  const { options, surroundings, lifecycle, warnings, port, ring } = parts
+  const { keySource: source, unref } = options
+  const onChange = (): void => {
+    port.post({ type: 'set-keys', keys: ring.state })
+    if (lifecycle.isBound) warnOfTextKeys(ring.keys, warnings)
+  }
+  const ended = (): RollcallError | undefined =>
+    lifecycle.outcomeOf('other') === 'throws' ? lifecycle.error('its keys can no longer be changed') : undefined
+  return {
+    ring,
+    keys: new Keys(ring, options, ended, onChange),
+    keyReloader: source && new KeyReloader({ source, ring, surroundings, unref, onChange, warnings }),
+  }
+}
+
+function runtimeOptionsOf<M, D>(
+  { options, metadata }: Blueprint<M, D>,
+  self: Member<M>,
+  ring: KeyRing,
+): RuntimeOptions {
+  const { host, port, advertise, cluster, seeds, discover, seedsFile, allow } = options
+  const { settings, unref, observe, thread, mtu, omitted } = options
+  return {
+    ...{ host, port, advertise, cluster, discover, seedsFile, allow, settings, unref, observe, thread, mtu, omitted },
+    name: self.name,
+    instance: self.instance,
+    metadata: metadata.bytes,
+    keys: ring.state,
+    seeds: typeof seeds === 'function' ? 'dynamic' : seeds,
+  }
+}
+
+function keptAlive<Value>(call: Promise<Value>, surroundings: Surroundings): Promise<Value> {
+  const hold = surroundings.timer(HOLD_MS, () => {}, { unref: false })
+  const release = (): void => hold.cancel()
+  call.then(release, release)
+  return call
+}

@@ -1,0 +1,81 @@
+/** What a signal of the option `leaveOn` does before it ends the process: `onShutdown`, the leave, and the pools' last calls. */
+import { inStartContext, type LeaveSignal } from '../surroundings.ts'
+import type { Parts } from './parts.ts'
+
+/** With the longest leave, that fits into the 30 s that Kubernetes allows by default. */
+const HOOK_WARNING_MS = 20_000
+
+/** The default limit of a join. A start that takes longer is cut short, without the hook. */
+const START_WAIT_MS = 5000
+
+/** What the shutdown needs of the session. */
+export interface Stoppable {
+  /** Resolves with whether start() has resolved. */
+  readonly startOutcome: Promise<boolean>
+  /** Resolves with the time at which that leave would have run out. */
+  leaveForSignal(): Promise<number>
+}
+
+export class Shutdown {
+  readonly #parts: Parts
+  readonly #session: Stoppable
+  readonly #skipped: Promise<void>
+  #skip!: () => void
+  #interrupts = 0
+  #done: Promise<void> | undefined
+
+  constructor(parts: Parts, session: Stoppable) {
+    this.#parts = parts
+    this.#session = session
+    this.#skipped = new Promise((resolve) => (this.#skip = resolve))
+  }
+
+  /** Resolves when the process may end. Rejects, after the leave, with what the hook has thrown. */
+  onSignal(signal: LeaveSignal | undefined): Promise<void> {
+    if (signal === 'SIGINT' && ++this.#interrupts === 2) this.#skip()
+    return (this.#done ??= this.#run())
+  }
+
+  async #run(): Promise<void> {
+    const { options, pools, surroundings } = this.#parts
+    try {
+      if (options.onShutdown !== undefined) await this.#callHook(options.onShutdown)
+    } finally {
+      const deadline = await this.#session.leaveForSignal()
+      if (pools.closing !== undefined) await this.#within(deadline - surroundings.now(), pools.closing)
+    }
+  }
+
+  /** The hook may use a server that the service creates only after start(). */
+  async #callHook(onShutdown: () => unknown): Promise<void> {
+    const { lifecycle, surroundings, warn } = this.#parts
+    if (!lifecycle.hasStarted) {
+      await this.#within(START_WAIT_MS, Promise.race([this.#session.startOutcome, this.#skipped]))
+      if (!lifecycle.hasStarted) return
+      await this.#within(0, this.#skipped)
+    }
+    const problem = `onShutdown has not settled within ${HOOK_WARNING_MS / 1000} s, so this process cannot end`
+    const report = (): void => warn({ kind: 'shutdown' }, 'ROLLCALL_TIMEOUT', `${problem}; check what it awaits`)
+    const warning = surroundings.timer(HOOK_WARNING_MS, report, { unref: false })
+    try {
+      const hook = new Promise((resolve) => inStartContext(surroundings, () => resolve(onShutdown())))
+      await Promise.race([hook, this.#skipped])
+    } finally {
+      warning.cancel()
+    }
+  }
+
+  /** Resolves when `wait` does, or after that time. */
+  #within(ms: number, wait: Promise<unknown>): Promise<void> {
+    const { surroundings } = this.#parts
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel()
+        surroundings.handedOver()
+        resolve()
+      }
+      const timer = surroundings.timer(Math.max(0, ms), end, { unref: false })
+      void wait.then(end)
+    })
+  }
+}

@@ -1,0 +1,41 @@
+import { expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { Hold, HOLD_BYTES_LIMIT } from '../../src/client/intake/hold.ts'
+import { Inbox } from '../../src/client/intake/inbox.ts'
+import { STAGE, Work } from '../../src/client/intake/work.ts'
+import { FakeSurroundings } from '../cluster/fakes.ts'
+
+it('At its limit in bytes, the hold drops the oldest messages of its longest line', () => {
+  const surroundings = new FakeSurroundings()
+  const context = { surroundings, unref: true, post() {} }
+  const hold = new Hold({ ...context, inbox: new Inbox(context), work: new Work(surroundings) })
+  const [dropped, delivered] = [[], []]
+  let isReady = false
+  const add = (key, name, bytes) =>
+    hold.add(key, {
+      bytes,
+      stage: STAGE.accepted,
+      isReady: () => isReady,
+      deliver: () => delivered.push(name),
+      drop: () => dropped.push(name),
+    })
+  add('quiet', 'first', 100)
+  for (const name of ['a', 'b', 'c', 'd']) add('flood', name, HOLD_BYTES_LIMIT / 3)
+  isReady = true
+  hold.release()
+  expect({ dropped, delivered }).toEqual({ dropped: ['a', 'b'], delivered: ['first', 'c', 'd'] })
+})
+
+it('A message that a reader of events() has got is not kept for a handler', async () => {
+  await using sim = new Simulation({ seed: 1, members: 2, warm: true })
+  await sim.run(1000)
+  const events = sim.cluster('m1').events()
+  sim.cluster('m0').send('m1', [1])
+  await sim.run(100)
+  const read = await Promise.all([events.next(), events.next()])
+  expect(read.map(({ value }) => value.type)).toEqual(['join', 'message'])
+  const handled = []
+  sim.cluster('m1').on('message', (message) => handled.push(message))
+  await sim.run(10)
+  expect(handled).toEqual([])
+})
