@@ -93,7 +93,12 @@ export function createParts<M, D>(blueprint: Blueprint<M, D>, onEvent: (event: R
     readMessage,
     onMessage: (notice) => listeners.onMessage(notice),
   })
-  const listeners: Listeners<M, D> = new Listeners<M, D>({ ...shared, readers, messageHandlers: messages.handlers })
+  const listeners: Listeners<M, D> = new Listeners<M, D>({
+    ...shared,
+    lifecycle,
+    readers,
+    messageHandlers: messages.handlers,
+  })
   const clients = new Clients<M>(port, { ...shared, lifecycle, messages, readPresence, keepAlive })
 
   const { probeIntervalMs } = options.settings

@@ -1,5 +1,6 @@
 import { atOnce, printed } from '../checks.ts'
 import { forCaller, forCallers } from '../client/caller.ts'
+import type { Lifecycle } from '../client/lifecycle.ts'
 import type { Member } from '../client/member.ts'
 import { Pending } from '../client/pending.ts'
 import type { View } from '../client/view.ts'
@@ -27,17 +28,19 @@ export class Waits<M> {
   readonly #surroundings: Surroundings
   readonly #warnings: Pick<Warnings, 'warn'>
   readonly #unref: boolean
+  readonly #lifecycle: Pick<Lifecycle, 'state'>
 
   constructor(
     view: Pick<View<M>, 'members' | 'get'>,
     surroundings: Surroundings,
     warnings: Pick<Warnings, 'warn'>,
-    options: { readonly unref: boolean },
+    options: { readonly unref: boolean; readonly lifecycle: Pick<Lifecycle, 'state'> },
   ) {
     this.#view = view
     this.#surroundings = surroundings
     this.#warnings = warnings
     this.#unref = options.unref
+    this.#lifecycle = options.lifecycle
   }
 
   /** Waits until a member of that name is there, until there are at least so many, or until the test returns true. */
@@ -79,8 +82,10 @@ export class Waits<M> {
         .members()
         .map(({ name }) => name)
         .join(', ')
+    const hint = (): string =>
+      this.#lifecycle.state === 'idle' ? 'start() has not been called' : `members: ${names()}`
     const late = (): RollcallError =>
-      forCaller(new RollcallError('ROLLCALL_TIMEOUT', `${what} within ${options.timeoutMs} ms; members: ${names()}`))
+      forCaller(new RollcallError('ROLLCALL_TIMEOUT', `${what} within ${options.timeoutMs} ms; ${hint()}`))
     const wait = new Pending<readonly Member<M>[]>(this.#surroundings, { ...options, unref: this.#unref }, late)
     if (wait.isSettled) return wait.promise
     wait.onSettled = () => {

@@ -116,7 +116,6 @@ export function messagesContract(driver: ContractDriver): void {
     it('are told at once that there is nobody to ask, and when whom they ask is gone', async () => {
       const [a, b] = await trio()
       expect(a.send('nobody', 1)).toBe(false)
-      expect(() => a.send('a', 1)).toThrow(expect.objectContaining({ code: 'ROLLCALL_NO_MEMBER', message: expect.stringContaining('own name') }))
       await expect(world.settle(a.ask('nobody', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
       await expect(world.settle(a.ask('a', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER', message: expect.stringMatching(/own name.*cluster\.self\.name/) })
       const arrives = nextAt(b)

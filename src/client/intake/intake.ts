@@ -58,9 +58,13 @@ export class Intake<M> {
   }
 
   /** One sender's messages reach the receiver in their order. */
-  receive<Message>(sender: Sender, message: Message, receiver: Receiver<M, Message>): void {
+  receive<Message>(
+    sender: Sender,
+    message: Message,
+    receiver: Receiver<M, Message>,
+    stage: Stage = this.fences.stageOf(sender.name),
+  ): void {
     const { name, instance } = sender
-    const stage = this.fences.stageOf(name)
     const from = this.senders.find(sender)
     this.fences.onProgress(name)
     if (receiver.keep !== undefined && (from === undefined || this.hold.has(instance)))

@@ -1,5 +1,5 @@
 /**
- * Carries a member's requests to itself, in place of the network.
+ * Carries a member's requests and messages to itself, in place of the network.
  *
  * They arrive in a later iteration of the event loop, as a peer's do. In a microtask, a loop of requests would keep the
  * socket from being read, and a simulation's time from passing. Each is announced by an event of the layer, so that

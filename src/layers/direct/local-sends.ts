@@ -1,0 +1,65 @@
+/** The one-way messages of a member to itself, from `send()` until their handler is due. */
+import type { ClientContext } from '../../client/client.ts'
+import type { Entry, Stage } from '../../client/intake/work.ts'
+import { peerQueueLimit } from '../streams/limits.ts'
+import type { Arrivals } from './arrivals.ts'
+import type { DirectCommand, Sender } from './commands.ts'
+import { frameCost } from './frames.ts'
+import type { LocalRequests } from './local-requests.ts'
+
+interface LocalSend extends Entry {
+  readonly stage: Stage
+  readonly data: Uint8Array
+}
+
+export class LocalSends<M> {
+  readonly #parts: ClientContext<M, DirectCommand>
+  readonly #turns: LocalRequests
+  readonly #arrivals: Arrivals<M>
+  /** Those that have yet to arrive. Key: an id, which is negative, unlike a request's. Bound: a peer's queue. */
+  readonly #waiting = new Map<number, LocalSend>()
+  #lastId = 0
+  /** Also of those that wait in the inbox. */
+  #bytes = 0
+
+  /** Sharing `turns` with the requests keeps both in one order. */
+  constructor(parts: ClientContext<M, DirectCommand>, turns: LocalRequests, arrivals: Arrivals<M>) {
+    this.#parts = parts
+    this.#turns = turns
+    this.#arrivals = arrivals
+  }
+
+  /** False if the queue is full. */
+  add(data: Uint8Array): boolean {
+    const { intake, losses, view } = this.#parts
+    const { name } = view.self
+    const bytes = this.#bytes + frameCost({ type: 'send', data })
+    if (bytes > peerQueueLimit(bytes, true)) return false
+    const id = --this.#lastId
+    const end = (): void => {
+      if (this.#take(id) !== undefined) losses.onUnhandled(name, 'closed')
+    }
+    const send: LocalSend = { stage: intake.fences.stageOf(name), data, end }
+    this.#bytes = bytes
+    this.#waiting.set(id, send)
+    this.#turns.add(id)
+    losses.stats.sent++
+    intake.work.add(send)
+    return true
+  }
+
+  /** Does nothing for another id, or if it has arrived before. */
+  arrive(id: number, from: Sender): void {
+    const send = this.#take(id)
+    if (send === undefined) return
+    const cost = frameCost({ type: 'send', data: send.data })
+    this.#arrivals.addLocalSend(from, send.data, send.stage, () => (this.#bytes -= cost))
+    this.#parts.intake.work.delete(send)
+  }
+
+  #take(id: number): LocalSend | undefined {
+    const send = this.#waiting.get(id)
+    if (this.#waiting.delete(id)) this.#turns.delete(id)
+    return send
+  }
+}
