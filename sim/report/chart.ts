@@ -1,15 +1,19 @@
 /** A run as text: a line for each thing that was done and for each member, and a character for each step of time. */
 import { SimulationError } from '../kernel/errors.ts'
 import { momentText } from '../scenario/sentences.ts'
-import { roundStep } from './drawing.ts'
+import { roundStep } from './axis.ts'
+import type { Band } from './bands.ts'
+import { KIND } from './events.ts'
 import type { History } from './history.ts'
-import { type Band, type Picture, pictureOf, sampled, type Seen } from './picture.ts'
-import type { Stretch } from './views.ts'
+import { type Picture, pictureOf } from './picture.ts'
+import { BRIEFLY, sampled, type Seen } from './samples.ts'
+import type { Stretch } from './time-scale.ts'
 import { hostsText } from './words.ts'
 
-const [BY_ALL, BY_SOME, BY_NONE, SUSPECTED, INDIRECT, NOBODY] = ['█', '▄', '·', '?', '▒', ' ']
+const [BY_ALL, BY_SOME, BY_NONE, SUSPECTED, INDIRECT, LEAVING, NOBODY] = ['█', '▄', '·', '?', '▒', '░', ' ']
 const LEGEND = `${BY_ALL} listed by all others  ${BY_SOME} by some  ${BY_NONE} by none  ${SUSPECTED} suspected by some`
 const LEGEND_INDIRECT = `${INDIRECT} indirect: some have no direct link`
+const LEGEND_LEAVING = `${LEAVING} leaving: listed while it drains`
 const LEGEND_ALONE = `${BY_ALL} runs  ${BY_NONE} does not run`
 
 /** More would push the picture off the screen. */
@@ -46,19 +50,22 @@ export function runChart(history: History, width: number): readonly string[] {
     ...rows.slice(0, MOST_LINES),
     ...(rows.length > MOST_LINES ? [`and ${rows.length - MOST_LINES} more lines: the HTML report shows them all`] : []),
     ...(width >= legend.length ? [legend] : legend.split('  ')),
-    ...(picture.indirect.length > 0 ? [LEGEND_INDIRECT] : []),
+    ...(picture.events.some(({ kind }) => kind === KIND.indirect) ? [LEGEND_INDIRECT] : []),
+    ...(rows.some((row) => row.includes(LEAVING)) ? [LEGEND_LEAVING] : []),
   ]
 }
 
-function lineOf({ alive, suspect, doubted, removed, indirect }: Seen): string {
+function lineOf({ alive, suspect, indirect, leaving, briefly }: Seen): string {
+  const was = (step: number, bit: number): boolean => ((briefly[step] as number) & bit) !== 0
   const signs = [...alive].map((share, step) => {
     if (Number.isNaN(share)) return NOBODY
-    if ((suspect[step] as number) > 0 || doubted[step] === 1) return SUSPECTED
-    if (share === 1 && (indirect[step] as number) > 0) return INDIRECT
+    if ((suspect[step] as number) > 0 || was(step, BRIEFLY.suspected)) return SUSPECTED
+    if ((leaving[step] as number) > 0) return LEAVING
+    if (share === 1 && ((indirect[step] as number) > 0 || was(step, BRIEFLY.indirect))) return INDIRECT
     return share === 1 ? BY_ALL : share === 0 ? BY_NONE : BY_SOME
   })
   const showsRemoval = (step: number): boolean => signs.slice(step, step + 2).some((sign) => sign === BY_SOME || sign === BY_NONE)
-  return signs.map((sign, step) => (removed[step] === 1 && !showsRemoval(step) ? BY_SOME : sign)).join('')
+  return signs.map((sign, step) => (was(step, BRIEFLY.removed) && !showsRemoval(step) ? BY_SOME : sign)).join('')
 }
 
 function label(names: readonly string[]): string {

@@ -1,4 +1,4 @@
-/** A section of a report whose rows `filterLog` filters. It is plain HTML, so it can be searched without a browser. */
+/** A section of a report whose rows `page/lines.ts` filters. It is plain HTML, so it can be searched without a browser. */
 import type { History } from './history.ts'
 import { escaped } from './svg.ts'
 

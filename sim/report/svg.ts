@@ -1,5 +1,6 @@
 /** Text and numbers in a drawing. */
 import { escaped as spelledOut } from '../../src/characters.ts'
+import { pageTime } from './time-scale.ts'
 
 const ELLIPSIS_WIDTH = 12
 
@@ -27,6 +28,11 @@ export function text(
 ): string {
   const label = `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
   return whole === words ? label : `<g><title>${escaped(whole)}</title>${label}</g>`
+}
+
+/** A click on it goes to that time. */
+export function timed(ms: number, svg: string): string {
+  return `<g data-ms="${pageTime(ms)}">${svg}</g>`
 }
 
 /** The name of a row, which ends at `x`. */

@@ -1,5 +1,5 @@
 /** When each host ran a member, so that a report names only those as observers. */
-import { type Event, KINDS } from './history.ts'
+import { type Event, isAboutProcess, KIND } from './events.ts'
 
 export interface Period {
   readonly fromMs: number
@@ -11,14 +11,13 @@ export class Uptime {
   readonly #periods = new Map<number, { readonly fromMs: number; toMs: number }[]>()
 
   constructor(events: readonly Event[]) {
-    const start = KINDS.indexOf('start')
     for (const { kind, observer, atMs } of events) {
-      if (kind < start) continue
+      if (!isAboutProcess(kind)) continue
       const periods = this.#periods.get(observer) ?? []
       this.#periods.set(observer, periods)
       const last = periods.at(-1)
       if (last?.toMs === Infinity) last.toMs = atMs
-      if (kind === start) periods.push({ fromMs: atMs, toMs: Infinity })
+      if (kind === KIND.start) periods.push({ fromMs: atMs, toMs: Infinity })
     }
   }
 

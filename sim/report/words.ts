@@ -33,3 +33,12 @@ export function shortened(sentence: string): string {
 export function durationText(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`
 }
+
+/** A moment, as exact as the log gives it. */
+export function timeText(ms: number): string {
+  return `${(ms / 1000).toFixed(3)}\u00a0s`
+}
+
+export function isFailedRequest(words: string): boolean {
+  return !/: (?:[1-3]\d\d after \d+ ms(?:, body unfinished)?|no answer yet)$/.test(words)
+}

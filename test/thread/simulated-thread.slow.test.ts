@@ -8,6 +8,7 @@ import {
   type Scenario,
   Simulation,
 } from '../../sim/index.ts'
+import { isAboutFlag, KIND } from '../../sim/report/events.ts'
 import { reportHtml, reportSvg } from '../../sim/report/html.ts'
 import { Engine } from '../../src/protocol/engine.ts'
 import type { ServiceState } from '../../src/protocol/service-state.ts'
@@ -90,15 +91,12 @@ describe('A blocked service with the protocol thread', () => {
     expect(reportSvg(sim.history)).not.toContain('class="busy"')
     sim.blockService('m1', 3000)
     await sim.run(4000)
-    expect(
-      sim.history.busy.all.map(({ subject, fromMs, toMs }) => [
-        subject,
-        Math.round(fromMs / 1000),
-        Math.round(toMs / 1000),
-      ]),
-    ).toEqual([
-      [1, 2, 4],
-      [1, 2, 4],
+    const flags = sim.history.events().filter(({ kind }) => isAboutFlag(kind))
+    expect(flags.map(({ subject, kind, atMs }) => [subject, kind, Math.round(atMs / 1000)])).toEqual([
+      [1, KIND.busy, 2],
+      [1, KIND.busy, 2],
+      [1, KIND.responsive, 4],
+      [1, KIND.responsive, 4],
     ])
     expect(reportHtml(sim.history)).toContain('<path class="busy"')
     expect(reportSvg(sim.history)).toContain('listed as busy')

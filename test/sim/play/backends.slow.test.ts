@@ -22,7 +22,7 @@ describe('A backend', () => {
     const html = reportHtml(sim.history)
     expect(html).toContain('<h1>2 members</h1>')
     expect(html).toContain('Seed 1: 2 members.')
-    expect(html).not.toContain('No member on')
+    expect(reportSvg(sim.history)).not.toContain('No member on')
   })
 
   it('leaves a report without members free of membership, and a burst of refusals has one label', async () => {

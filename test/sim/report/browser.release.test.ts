@@ -3,10 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Chromium, LAPTOP, type Look } from './chromium.ts'
 import { failureOf, pausedHolder } from './planted.ts'
+
+// As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
+vi.mock('../../../sim/report/script.ts', async () => ({ PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript() }))
 
 const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) => (['light', 'dark'] as const).map((scheme) => ({ width, scheme })))
 
@@ -47,7 +50,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await sim.report(marked)
     await using browser = await Chromium.start()
     await browser.open(marked, { width: 1280, scheme: 'light' })
-    await browser.evaluate(`document.querySelector('.plot.wide').focus()`)
+    await browser.evaluate(`document.querySelector('.plot').focus()`)
     const look = () => browser.evaluate(`(() => {
       const matrix = document.querySelector('#matrix')
       const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
@@ -101,7 +104,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
         return 0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
       }
       const contrast = (one, other) => Math.max(light(one) / light(other), light(other) / light(one))
-      const fills = [['--alive', '--suspect'], ['--alive', '--indirect'], ['--alive', '--gone'], ['--suspect', '--gone']].map(([one, other]) => [one + ' beside ' + other, 2.3 * contrast(one, other)])
+      const fills = [['--alive', '--suspect'], ['--alive', '--indirect'], ['--alive', '--leaving'], ['--alive', '--gone'], ['--suspect', '--gone']].map(([one, other]) => [one + ' beside ' + other, 2.3 * contrast(one, other)])
       return Object.fromEntries([...fills, ...['--ink', '--soft', '--alarm', '--caution'].flatMap((text) => ['--paper', '--gone'].map((ground) => [text + ' on ' + ground, contrast(text, ground)]))])
     })()`)
     expect(Object.entries(contrasts).filter(([, contrast]) => contrast < 4.5)).toEqual([])
@@ -122,7 +125,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await chromium.open(file, { width: 1280, scheme: 'light' })
     const time = (): Promise<string> => chromium.evaluate(`document.querySelector('aside h2').textContent`)
     const [left, top, width] = await chromium.evaluate<[number, number, number]>(`(() => {
-      const plot = document.querySelector('.plot.wide').getBoundingClientRect()
+      const plot = document.querySelector('.plot').getBoundingClientRect()
       return [plot.left, plot.top, plot.width]
     })()`)
     await chromium.move(left + width - 1, top + 5)
@@ -140,19 +143,19 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
   it('tells at a click why a member was given up, back to who found out by itself', async () => {
     await chromium.open(file, { width: 1280, scheme: 'light' })
     const [x, y] = await chromium.evaluate<[number, number]>(`(() => {
-      const name = [...document.querySelectorAll('.plot.wide text')].find((text) => text.textContent === 'm3').getBoundingClientRect()
-      const plot = document.querySelector('.plot.wide').getBoundingClientRect()
+      const name = [...document.querySelectorAll('.plot text')].find((text) => text.textContent === 'm3').getBoundingClientRect()
+      const plot = document.querySelector('.plot').getBoundingClientRect()
       return [plot.left + plot.width * 0.6, name.top + name.height / 2]
     })()`)
     await chromium.click(x, y)
     const why = await chromium.evaluate<string>(`document.querySelector('#why').textContent`)
     expect(why).toMatch(/^Why was m3 declared failed by m\d\?/)
-    expect(why).toMatch(/(?:had probed m3 itself and got no answer in time|sent to m3, whose machine replied with ICMP port unreachable)\.In fact, m3 had crashed at 5\.0\ss\.$/)
+    expect(why).toMatch(/(?:had probed m3 itself and got no answer in time|sent to m3, whose machine replied with ICMP port unreachable)\.First detected by m\d, which suspected m3 at [\d.]+\ss\.In fact, m3 had crashed at 5\.000\ss\.$/)
   })
 
   it('can be read by keyboard: arrows go from change to change, and Enter on a change tells why', async () => {
     await chromium.open(file, { width: 1280, scheme: 'light' })
-    await chromium.evaluate(`document.querySelector('.plot.wide').focus()`)
+    await chromium.evaluate(`document.querySelector('.plot').focus()`)
     const time = (): Promise<string> => chromium.evaluate(`document.querySelector('aside h2').textContent`)
     await chromium.press('End', 35)
     expect(await time()).toMatch(/25\.0/)
@@ -282,7 +285,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await chromium.clickOn('#why button')
     expect(await chromium.visibleText('#why')).toBeNull()
     await chromium.evaluate('scrollTo(0, 0)')
-    await chromium.clickOn(`.plot.${width === 400 ? 'narrow' : 'wide'} .truth`)
+    await chromium.clickOn('.plot .truth')
     expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m /)
   })
 
@@ -305,12 +308,12 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
   it('releases the time at a second click on empty space', async () => {
     await chromium.open(file, LAPTOP)
     for (const expected of [true, false]) {
-      await chromium.clickOn('.plot.wide .traffic')
+      await chromium.clickOn('.plot .traffic')
       expect(await isPinned()).toBe(expected)
     }
   })
 
-  it('goes to the time of a clicked log line, and leaves the keys to the log and its filters', async () => {
+  it('goes to the time of a clicked log line, and leaves the keys to its filters', async () => {
     await using sim = new Simulation({ seed: 1, members: 2, service: ({ log }) => ({ log }) })
     for (const line of ['plain', '{"level":50,"msg":"structured"}']) {
       await sim.run(1370.1234)
@@ -318,24 +321,24 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     }
     await sim.run(2100)
     await show(sim)
-    for (const [selector, ms, text] of [['summary', 2740, 'ERROR structured'], ['p', 1370, 'plain']]) {
+    for (const [selector, ms, text] of [['summary', 2740.247, 'ERROR structured'], ['p', 1370.123, 'plain']]) {
       await chromium.clickOn(`#log-lines ${selector}`)
       expect(await shownMs()).toBe(ms)
       expect(await chromium.evaluate(`document.querySelector('#said p').textContent`)).toContain(text)
       expect(await chromium.evaluate(`[...document.querySelectorAll('[aria-current=time]')].map((line) => line.textContent)`)).toEqual([expect.stringContaining(text)])
     }
-    for (const id of ['log-lines', 'log-text', 'log-host']) {
+    for (const id of ['log-text', 'log-host']) {
       await chromium.evaluate(`document.getElementById('${id}').focus()`)
       await chromium.press('ArrowLeft', 37)
       await chromium.press('Escape', 27)
-      expect([await shownMs(), await isPinned()]).toEqual([1370, true])
+      expect([await shownMs(), await isPinned()]).toEqual([1370.123, true])
     }
   })
 
   it.each([
     ['total loss', (sim) => sim.network({ loss: 1 }), 'declared failed', /m1 was running\. Faults meanwhile: every link loses 100/],
-    ['a leave', (sim) => void sim.leave('m1'), 'marked as left', /In fact, m1 had (?:announced its leave|left at 3\.2 s)\.$/],
-    ['a restart', (sim) => sim.restart('m1'), '(?:marked as replaced|declared failed)', /In fact, m1 had restarted at 3\.2 s\.$/],
+    ['a leave', (sim) => void sim.leave('m1'), 'marked as left', /In fact, m1 had (?:announced its leave|left at 3\.1\d\d s)\.$/],
+    ['a restart', (sim) => sim.restart('m1'), '(?:marked as replaced|declared failed)', /In fact, m1 had restarted at 3\.170 s\.$/],
     ['a partition', (sim) => sim.partition(['m1']), 'declared failed', /the network was split between the two\.$/],
   ])('says what really happened to a member after %s', async (_, fault, change, truth) => {
     await using sim = new Simulation({ seed: 1, members: 2, warm: true })
@@ -343,7 +346,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     fault(sim)
     await sim.run(61_300)
     await show(sim)
-    await chromium.evaluate(`document.querySelector('.plot.wide').focus()`)
+    await chromium.evaluate(`document.querySelector('.plot').focus()`)
     await chromium.press('End', 35)
     await chromium.evaluate(`[...document.querySelectorAll('#changes button')].find((button) => /m1 ${change}/.test(button.textContent)).click()`)
     expect(await chromium.visibleText('#why')).toMatch(truth)

@@ -24,6 +24,8 @@ export interface Look {
   readonly scheme: 'light' | 'dark'
 }
 
+export const MODIFIERS = { ctrl: 2, shift: 8 } as const
+
 export const LAPTOP: Look = { width: 1366, height: 768, scheme: 'light' }
 
 /** An error in a page's console rejects the call during which it appears, or else the next call or the disposal. */
@@ -70,9 +72,9 @@ export class Chromium implements AsyncDisposable {
     return result.value
   }
 
-  async press(key: string, code: number, text?: string): Promise<void> {
+  async press(key: string, code: number, text?: string, modifiers = 0): Promise<void> {
     for (const type of ['rawKeyDown', ...(text === undefined ? [] : ['char']), 'keyUp']) {
-      await this.#call('Input.dispatchKeyEvent', { type, key, code: key, windowsVirtualKeyCode: code, text })
+      await this.#call('Input.dispatchKeyEvent', { type, key, code: key, windowsVirtualKeyCode: code, text, modifiers })
     }
   }
 
@@ -82,6 +84,20 @@ export class Chromium implements AsyncDisposable {
 
   async click(x: number, y: number): Promise<void> {
     for (const type of ['mouseMoved', 'mousePressed', 'mouseReleased']) await this.#call('Input.dispatchMouseEvent', { type, x, y, button: 'left', clickCount: 1 })
+  }
+
+  async drag(fromX: number, toX: number, y: number): Promise<void> {
+    await this.move(fromX, y)
+    for (const [type, x] of [['mousePressed', fromX], ['mouseMoved', toX], ['mouseReleased', toX]] as const) {
+      await this.#call('Input.dispatchMouseEvent', { type, x, y, button: 'left', buttons: type === 'mouseReleased' ? 0 : 1, clickCount: 1 })
+    }
+  }
+
+  /** Waits until the page has had the event. */
+  async wheel(x: number, y: number, deltaY: number, modifiers = 0): Promise<void> {
+    await this.evaluate(`void (window.turned = new Promise((resolve) => addEventListener('wheel', () => resolve(), { once: true })))`)
+    await this.#call('Input.dispatchMouseEvent', { type: 'mouseWheel', x, y, deltaX: 0, deltaY, modifiers })
+    await this.evaluate('turned')
   }
 
   /** Clicks an element with the mouse, after scrolling no more than that needs. */

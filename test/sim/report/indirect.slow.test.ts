@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { KIND } from '../../../sim/report/events.ts'
 import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
+import { Views } from '../../../sim/report/views.ts'
 import { ordinaryOptions } from '../../ordinary.ts'
 
 async function brokenLink(members: number) {
@@ -31,7 +33,9 @@ it('ends the marks of a member that crashes, and those about it', async () => {
   await using sim = await brokenLink(3)
   sim.crash('m0')
   await sim.run(21_300)
-  expect(sim.history.indirect.all.filter(({ toMs }) => toMs === Infinity)).toEqual([])
+  const views = new Views(pictureOf(sim.history))
+  views.moveTo(sim.now)
+  expect(new Set(views.flags)).toEqual(new Set([0]))
   expect(rowOf(sim, 'm1')).toMatch(/█$/)
 })
 
@@ -53,7 +57,7 @@ it('does not compress the moment of a mark as idle time', async () => {
   await sim.run(301_700)
   const cuts = pictureOf(sim.history).scale.stretches.filter(({ isCut }) => isCut)
   expect(cuts).toHaveLength(1)
-  expect(cuts[0].fromMs).toBeGreaterThan(Math.max(...sim.history.indirect.all.map(({ fromMs }) => fromMs)))
+  expect(cuts[0].fromMs).toBeGreaterThan(sim.history.events().findLast(({ kind }) => kind === KIND.indirect).atMs)
 })
 
 it('leaves the sign out of the legends of a run without marks', async () => {

@@ -6,7 +6,7 @@ import { textWidth } from '../../../sim/report/svg.ts'
 import { ordinaryOptions } from '../../ordinary.ts'
 
 it('names both sides in full, and counts the hosts whose logs it shows', async () => {
-  const service = (host) => void host.log('ready')
+  const service = (host) => void host.log(`${host.name} is ready`)
   await using sim = new Simulation({ seed: 1, members: 22, warm: true, options: ordinaryOptions, service })
   const [left, right] = [sim.hosts.slice(0, 11), sim.hosts.slice(11)]
   await sim.run(137)

@@ -87,3 +87,23 @@ export function failureOf(sim: Pick<Simulation, 'run'>): Promise<string> {
     (error: Error) => error.message,
   )
 }
+
+/** m1 leaves while it handles a message for three seconds. */
+export async function drainingRun() {
+  let finish
+  const handled = new Promise((resolve) => (finish = resolve))
+  const sim = new Simulation({
+    seed: 1,
+    members: 5,
+    warm: true,
+    service: ({ cluster }) => void cluster.on('message', () => handled),
+  })
+  await sim.run(1370)
+  sim.cluster('m0').send('m1', 'work')
+  await sim.run(100)
+  sim.leave('m1')
+  await sim.run(3000)
+  finish()
+  await sim.run(5000)
+  return sim
+}

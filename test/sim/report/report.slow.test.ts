@@ -7,7 +7,8 @@ import type { Machine } from '../../../sim/machine/machine.ts'
 import { RunRecord } from '../../../sim/record/run-record.ts'
 import { History } from '../../../sim/report/history.ts'
 import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
-import { pictureOf, sampled } from '../../../sim/report/picture.ts'
+import { pictureOf } from '../../../sim/report/picture.ts'
+import { sampled } from '../../../sim/report/samples.ts'
 import { hostsText } from '../../../sim/report/words.ts'
 import type { Member } from '../../../src/index.ts'
 
@@ -36,7 +37,8 @@ describe('The report of a run', () => {
     expect(html).toContain('<title>6 members, a crash and a partition</title>')
     expect(html).toContain('What m0 and m1 see')
     expect(html).toContain('What m2 to m4 see')
-    expect(html.match(/>all removed after \d+\.\d s</g)?.length).toBeGreaterThanOrEqual(2)
+    // Each side has lost the running members of the other, and both have lost m5.
+    expect(html.match(/[> ]gone at \+\d+\.\d s</g)).toHaveLength(3 + 2 + 2)
     expect(html).not.toMatch(/https?:|<link|<img|\bsrc=|@import|url\(/)
   })
 
@@ -69,7 +71,7 @@ describe('The report of a run', () => {
     sim.crash('m2')
     await sim.run(10_000)
     expect(sim.history.words.map(({ host, words }) => `${host} ${words}`).sort()).toEqual(['0 <m2> is gone', '1 <m2> is gone'])
-    expect(reportHtml(sim.history).match(/>&#60;m2&#62; is gone</g)?.length).toBe(6)
+    expect(reportHtml(sim.history).match(/>&#60;m2&#62; is gone</g)?.length).toBe(2)
     sim.always('fails', () => false)
     await expect(sim.run(1)).rejects.toThrow(/m\d: says <m2> is gone/)
   })

@@ -1,0 +1,69 @@
+/** Chooses the period and the moment that a report shows first. */
+import { isAboutProcess } from './events.ts'
+import type { History } from './history.ts'
+import type { Picture } from './picture.ts'
+import type { Samples } from './samples.ts'
+import { isFailedRequest } from './words.ts'
+
+export interface Opening {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly atMs: number
+}
+
+/** Trouble counts as an effect of the faults for this long after the last, or for as long as they took. */
+const AFTERMATH_MS = 15_000
+const LEAST_MARGIN_MS = 250
+/** A period that takes more of the width is not worth a zoom. */
+const MOST_SHARE = 0.8
+/** These failures are noticed at a deadline, which may be long after their cause. */
+const LATE_FAILURES: ReadonlySet<string | undefined> = new Set([
+  'SIMULATION_FINALLY',
+  'SIMULATION_NOT_REACHED',
+  'SIMULATION_IDLE',
+])
+
+export function openingOf({ failure }: History, picture: Picture, samples: Samples): Opening {
+  const { endMs, scale } = picture
+  const whole = { fromMs: 0, toMs: endMs }
+  if (failure === undefined) return { ...whole, atMs: mostTroubledMs(picture, samples) }
+  const faults = picture.bands.filter(({ kind }) => kind !== 'quiet' && kind !== 'failure')
+  const firstMs = faults[0]?.fromMs
+  if (firstMs === undefined) return { ...whole, atMs: endMs }
+  const lastMs = latest(faults.map(({ fromMs, toMs, isOpen }) => (isOpen ? fromMs : toMs)))
+  const limitMs = lastMs + Math.max(AFTERMATH_MS, lastMs - firstMs)
+  const atMs = LATE_FAILURES.has(failure.code)
+    ? latest([lastMs, ...troubleOf(picture).filter((ms) => ms <= limitMs)])
+    : endMs
+  const marginMs = Math.max(LEAST_MARGIN_MS, (atMs - firstMs) / 5)
+  // Labels need room after their marks.
+  const [fromMs, toMs] = [Math.max(0, firstMs - marginMs), Math.min(endMs, atMs + 2 * marginMs)]
+  return scale.at(toMs) - scale.at(fromMs) > MOST_SHARE ? { ...whole, atMs } : { fromMs, toMs, atMs }
+}
+
+function troubleOf({ events, said, losses, marks, terms, requests }: Picture): readonly number[] {
+  return [
+    ...events.filter(({ kind }) => !isAboutProcess(kind)).map(({ atMs }) => atMs),
+    ...[...said.filter(({ severity }) => severity !== 'normal'), ...losses].map(({ atMs }) => atMs),
+    ...marks
+      .filter(({ kind }) => kind !== 'call' && kind !== 'served' && kind !== 'presence')
+      .map(({ atMs, toMs = atMs }) => toMs),
+    ...requests.filter(({ words }) => isFailedRequest(words)).map(({ atMs, toMs = atMs }) => toMs),
+    ...terms.map(({ fromMs, end }) => end?.atMs ?? fromMs),
+  ]
+}
+
+function latest(times: readonly number[]): number {
+  return times.reduce((last, ms) => Math.max(last, ms), 0)
+}
+
+/** When most members are suspected or indirect; the end if none ever is. */
+function mostTroubledMs({ scale }: Picture, { seen, right: { length } }: Samples): number {
+  let [worst, most] = [length - 1, 0]
+  const rows = seen.flat()
+  for (let step = 0; step < length; step++) {
+    const troubled = rows.reduce((sum, { suspect, indirect }) => sum + (suspect[step] || 0) + (indirect[step] || 0), 0)
+    if (troubled > most) [worst, most] = [step, troubled]
+  }
+  return scale.ms((worst + 1) / length)
+}

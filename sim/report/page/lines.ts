@@ -1,0 +1,84 @@
+/** A list of lines, such as the log: its filters, and going to a line's time by click or arrow key. */
+import { pageTime } from '../time-scale.ts'
+import { browser, type Element, find, root } from './dom.ts'
+import type { Moment } from './moment.ts'
+
+/** Laying out all rows of a full log takes seconds. */
+const FIRST_SHOWN = 1000
+
+export function startLines(moment: Moment, id: string): void {
+  const list = root.querySelector(`#${id}-lines`)
+  if (list === null) return
+  startFilters(list, id)
+  startSelection(list, moment)
+}
+
+function startFilters(list: Element, id: string): void {
+  const [host, text, count, all] = [find(`#${id}-host`), find(`#${id}-text`), find(`#${id}-count`), find(`#${id}-all`)]
+  const problems = root.querySelector(`#${id}-problems`)
+  // A row without a host, such as a fault between two queries, is no entry of the list.
+  const rows = [...list.children].map((row) => ({
+    row,
+    content: row.textContent.toLowerCase(),
+    isEntry: row.dataset.host !== undefined,
+  }))
+  const entries = rows.filter(({ isEntry }) => isEntry).length
+  const apply = (most: number): void => {
+    const wanted = text.value.toLowerCase()
+    let matches = 0
+    for (const { row, content, isEntry } of rows.toReversed()) {
+      const isOtherHost = host.value !== '' && host.value !== (row.dataset.host ?? host.value)
+      const isMatch = !isOtherHost && !(problems?.checked && row.className === '') && content.includes(wanted)
+      if (isMatch && isEntry) matches++
+      row.hidden = !isMatch || matches > most
+    }
+    count.textContent = `${Math.min(matches, most)} of ${entries} shown`
+    all.hidden = matches <= most
+    list.hidden = false
+    // A failure is at the end.
+    list.scrollTop = list.scrollHeight
+  }
+  text.addEventListener('input', () => apply(FIRST_SHOWN))
+  for (const control of [host, problems]) control?.addEventListener('change', () => apply(FIRST_SHOWN))
+  all.addEventListener('click', () => apply(Infinity))
+  apply(FIRST_SHOWN)
+}
+
+function startSelection(list: Element, moment: Moment): void {
+  let current: Element | undefined
+  const timeOf = (line: Element): number => pageTime(Number(line.dataset.ms))
+  const select = (line: Element): void => {
+    const { top } = line.getBoundingClientRect()
+    moment.hold(timeOf(line))
+    // What is above the list has another height now, which must not move the line.
+    browser.scrollBy(0, line.getBoundingClientRect().top - top)
+    line.setAttribute('aria-current', 'time')
+    current = line
+  }
+  moment.onChange(() => {
+    current?.setAttribute('aria-current', 'false')
+    current = undefined
+  })
+  list.addEventListener('click', ({ target }) => {
+    const line = target.closest('.lines > *')
+    if (line !== null) select(line)
+  })
+  list.addEventListener('keydown', (event) => {
+    const { key } = event
+    if (event.altKey || event.ctrlKey || event.metaKey || !['ArrowDown', 'ArrowUp', 'Home', 'End'].includes(key)) return
+    event.preventDefault()
+    const shown = [...list.children].filter(({ hidden }) => !hidden)
+    const lines = key === 'ArrowDown' || key === 'Home' ? shown : shown.reverse()
+    const at = current === undefined ? -1 : lines.indexOf(current)
+    // Without a current line, an arrow starts from the moment shown.
+    const isAhead = (line: Element): boolean =>
+      key === 'ArrowDown' ? timeOf(line) >= moment.ms : timeOf(line) <= moment.ms
+    const line =
+      key === 'Home' || key === 'End' ? lines[0] : ((at === -1 ? lines.find(isAhead) : lines[at + 1]) ?? lines.at(-1))
+    if (line === undefined) return
+    select(line)
+    // Enter then opens a line that has details.
+    ;(line.querySelector('summary') ?? list).focus({ preventScroll: true })
+    line.scrollIntoView({ block: 'nearest' })
+  })
+}

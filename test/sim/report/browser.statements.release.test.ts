@@ -1,0 +1,312 @@
+/** Steps through every change of generated runs in Chromium, and compares what the page says with the run's events. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { drawScenario, play } from '../../../sim/index.ts'
+import { drawn, STEPS } from '../../../sim/report/drawing.ts'
+import { pictureOf } from '../../../sim/report/picture.ts'
+import { sampled } from '../../../sim/report/samples.ts'
+import { IS_FULL } from '../../full.ts'
+import { Chromium, LAPTOP } from './chromium.ts'
+import { generatedRun, Lists, namesIn, rounded, sidesOf } from './oracle.ts'
+import { drainingRun } from './planted.ts'
+
+// As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
+vi.mock('../../../sim/report/script.ts', async () => ({
+  PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript(),
+}))
+
+const folder = mkdtempSync(join(tmpdir(), 'rollcall-report-'))
+let chromium: Chromium
+
+beforeAll(async () => void (chromium = await Chromium.start()))
+
+afterAll(async () => {
+  await chromium[Symbol.asyncDispose]()
+  rmSync(folder, { recursive: true })
+})
+
+const VERBS = {
+  listed: 'join',
+  suspected: 'suspect',
+  'marked alive': 'recover',
+  'marked as left': 'left',
+  'declared failed': 'failed',
+  'marked as replaced': 'replaced',
+  'marked as busy': 'busy',
+  'no longer marked as busy': 'responsive',
+  'marked as indirect': 'indirect',
+  'no longer marked as indirect': 'direct',
+  'marked as leaving': 'leaving',
+}
+const CHANGE = new RegExp(`^(?:([\\d.]+)–)?([\\d.]+) s (\\S+) (${Object.keys(VERBS).join('|')}) by (.+)$`)
+const seconds = (ms) => (ms / 1000).toFixed(3)
+const duration = (ms) => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`)
+const isChange = ({ kind }) => Object.values(VERBS).includes(kind)
+const isDoubt = ({ kind }) => kind === 'suspect' || kind === 'failed'
+
+/** Runs in the page. At each step it points at another row, and asks for the reason of the latest change. */
+const WALK = `(rowYs) => {
+  const $ = (selector) => document.querySelector(selector)
+  const texts = (selector) => [...document.querySelectorAll(selector)].map((one) => one.textContent.replace(/\\s/g, ' '))
+  const press = (key) => $('.plot').dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey: true, bubbles: true }))
+  const style = getComputedStyle(document.documentElement)
+  const names = ['ink', 'gone', 'alive', 'suspect', 'busy', 'indirect', 'leaving', 'paper']
+  const colours = new Map(names.map((name) => [style.getPropertyValue('--' + name), name]))
+  let cells = []
+  Object.assign(CanvasRenderingContext2D.prototype, {
+    scale: () => (cells = []),
+    fillRect(x, y, width) {
+      const colour = colours.get(this.fillStyle)
+      if (colour !== undefined) cells.push(width <= 4 ? '!' : ' ' + colour)
+    },
+  })
+  const moments = []
+  for (press('Home'); moments.at(-1)?.ms !== Number($('.plot').ariaValueNow); press('ArrowRight')) {
+    const row = moments.length % rowYs.length
+    const { left, top } = $('.plot').getBoundingClientRect()
+    $('.plot').dispatchEvent(new PointerEvent('pointermove', { clientX: left + 200, clientY: top + rowYs[row] }))
+    const [[heading], [now], [tip], changes] = ['aside h2', '#now', '.tip', '#changes button'].map(texts)
+    $('#changes button')?.click()
+    const [steps, verdicts] = ['#why li', '#why p'].map(texts)
+    moments.push({ ms: Number($('.plot').ariaValueNow), heading, now, row, tip, changes, steps, verdicts, cells: cells.join('').trim() })
+  }
+  return { moments, findings: texts('#findings button') }
+}`
+
+/** `truths` are the faults, where the test knows them. */
+async function compare(sim, truths?) {
+  const file = join(folder, 'report.html')
+  await sim.report(file)
+  await chromium.open(file, LAPTOP)
+  await chromium.press('0', 48)
+  const picture = pictureOf(sim.history)
+  const hosts = picture.hosts.map(({ name }) => name)
+  const width = await chromium.evaluate<number>(`document.querySelector('.plot').clientWidth`)
+  const { rows } = drawn(picture, sampled(picture, picture.panels, STEPS), width)
+  const rowYs = rows.map(({ y, height }) => y + height / 2)
+  const { moments, findings } = await chromium.evaluate<any>(`(${WALK})(${JSON.stringify(rowYs)})`)
+
+  const lists = new Lists(sim)
+  const visited = new Set(moments.map(({ ms }) => ms))
+  expect(lists.future.filter(({ atMs }) => !visited.has(atMs))).toEqual([])
+  for (const moment of moments) {
+    lists.advance(moment.ms)
+    const truth = truths?.findLast(({ fromMs }) => fromMs <= moment.ms)
+    const verdicts = truth && lists.verdicts(hosts, truth)
+    const [panel, members] = [picture.panels[rows[moment.row].panel], rows[moment.row].members]
+    const named = (numbers) => numbers.map((host) => hosts[host])
+    try {
+      expect(moment.heading).toBe(`Who sees whom at ${seconds(moment.ms)} s`)
+      compareChanges(moment, lists)
+      compareMatrix(moment, lists, named(picture.panels.flat()), verdicts)
+      compareTip(moment, lists, named(panel), named(members))
+      compareFlags(moment, lists)
+      compareExplanation(moment, lists, hosts, truth)
+      if (truth !== undefined) compareFaults(moment, truth, verdicts)
+    } catch (error) {
+      error.message += `\nin ${JSON.stringify({ ...moment, cells: undefined, truth }, null, 1)}`
+      throw error
+    }
+  }
+  if (truths !== undefined) compareFindings(findings, sim, hosts, truths)
+  return moments
+}
+
+function compareChanges({ changes }, { past }) {
+  const latest = past.findLast(isChange)
+  expect(changes.length > 0).toBe(latest !== undefined)
+  changes.forEach((text, index) => {
+    const [, from, to, subject, verb, observers] = CHANGE.exec(text)
+    if (index === 0) expect([to, subject, VERBS[verb]]).toEqual([seconds(latest.atMs), latest.subject, latest.kind])
+    const same = past.filter((event) => event.subject === subject && event.kind === VERBS[verb])
+    const within = same.filter(
+      ({ atMs }) => Number(seconds(atMs)) >= Number(from ?? to) && Number(seconds(atMs)) <= Number(to),
+    )
+    const { names, count } = namesIn(observers)
+    const real = new Set(within.map(({ observer }) => observer))
+    expect(names.filter((name) => !real.has(name))).toEqual([])
+    // An observer that repeats itself begins a new change, which may be within the same millisecond.
+    const edges = new Set([from ?? to, to])
+    const isShared = same.some(
+      (event, at) =>
+        edges.has(seconds(event.atMs)) &&
+        same.some(
+          (other, place) =>
+            place !== at && other.observer === event.observer && Math.abs(other.atMs - event.atMs) < 10_000,
+        ),
+    )
+    if (isShared) expect(count).toBeLessThanOrEqual(real.size)
+    else expect(count).toBe(real.size)
+  })
+}
+
+function compareMatrix({ cells }, lists, order, verdicts) {
+  const wrong = new Set(verdicts?.filter(([, , isRight]) => !isRight).map(([one, other]) => `${one} ${other}`))
+  const cell = (observer, subject) =>
+    observer === subject ? 'ink' : lists.look(observer, subject) + (wrong.has(`${observer} ${subject}`) ? '!' : '')
+  const expected = order
+    .filter((name) => lists.lists.has(name))
+    .flatMap((observer) => order.map((subject) => cell(observer, subject)))
+  expect(verdicts === undefined ? cells.replaceAll('!', '') : cells).toBe(expected.join(' '))
+}
+
+function compareTip({ tip, ms }, { lists }, observers, members) {
+  const views = observers
+    .filter((name) => lists.has(name))
+    .flatMap((observer) => members.filter((name) => name !== observer).map((name) => lists.get(observer).get(name)))
+  const [, names, time, listed, all] = /^(.+) at (\S+) s: (\d+) of (\d+) /.exec(tip)
+  const stated = (word) => Number(new RegExp(`(\\d+) as ${word}`).exec(tip)?.[1] ?? 0)
+  expect([
+    namesIn(names).count,
+    time,
+    Number(listed),
+    Number(all),
+    stated('suspected'),
+    stated('indirect'),
+    stated('leaving'),
+  ]).toEqual([
+    members.length,
+    seconds(ms),
+    views.filter(Boolean).length,
+    views.length,
+    views.filter((view) => view?.state === 'suspect').length,
+    views.filter((view) => view?.state === 'alive' && view.indirect).length,
+    views.filter((view) => view?.state === 'alive' && view.leaving).length,
+  ])
+}
+
+function compareFlags({ now }, { lists }) {
+  const flagged = (flag) =>
+    [...lists].flatMap(([observer, list]) =>
+      [...list].filter(([, view]) => view.state === 'alive' && view[flag]).map(([subject]) => [observer, subject]),
+    )
+  const links = flagged('indirect')
+  const stated = /No direct link (.*?)\./.exec(now)?.[1]
+  expect(stated !== undefined).toBe(links.length > 0)
+  for (const name of stated?.match(/m\d+/g) ?? []) expect(links.flat()).toContain(name)
+  const leaving = /Listed as leaving: (.*?)\./.exec(now)?.[1]
+  expect(leaving === undefined ? 0 : namesIn(leaving).count).toBe(
+    new Set(flagged('leaving').map(([, subject]) => subject)).size,
+  )
+}
+
+function compareExplanation({ steps, verdicts }, { past }, hosts, truth) {
+  const event = past.findLast(isChange)
+  if (event === undefined) return
+  const { subject } = event
+  let actor = event.observer
+  for (const step of steps) {
+    const [, time, who, from] = /^(\S+) s: (\S+) (?:learned it from (\S+),)?/.exec(step)
+    expect(who).toBe(actor)
+    expect(past.some((one) => one.observer === who && one.subject === subject && seconds(one.atMs) === time)).toBe(true)
+    actor = from ?? who
+  }
+  const [, detector, time] = /^First detected.* by (\S+), which \w+ \S+ at (\S+) s\.$/.exec(verdicts[0]) ?? []
+  expect(detector !== undefined).toBe(isDoubt(event))
+  const doubts = past.filter((one) => isDoubt(one) && one.subject === subject)
+  if (detector !== undefined)
+    expect(doubts.some((one) => one.observer === detector && seconds(one.atMs) === time)).toBe(true)
+  if (truth === undefined || truth.fromMs > event.atMs) return
+  const sides = sidesOf(hosts, truth)
+  // Without a refutation or a split, the first detector is simply the first.
+  const isPlain =
+    new Set(sides.values()).size === 1 &&
+    !past.some(
+      (one) => one.subject === subject && ['join', 'recover'].includes(one.kind) && one.atMs >= doubts[0]?.atMs,
+    )
+  if (detector !== undefined && isPlain) expect([detector, time]).toEqual([doubts[0].observer, seconds(doubts[0].atMs)])
+  expect(/had (?:crashed|vanished) at/.test(verdicts.at(-1))).toBe(truth.down.includes(subject))
+  if (verdicts.at(-1).includes('the network was split')) expect(sides.get(subject)).not.toBe(sides.get(event.observer))
+}
+
+function compareFaults({ now }, { down, paused, group, cuts }, verdicts) {
+  const right = verdicts.filter(([, , isRight]) => isRight).length
+  expect(now).toMatch(
+    right === verdicts.length
+      ? /^The member lists are up to date/
+      : new RegExp(`^${Math.floor((100 * right) / verdicts.length)}% of`),
+  )
+  const expected = [
+    ...down.map((name) => `${name} (?:crashed|vanished)`),
+    ...paused.map((name) => `${name} paused`),
+    ...cuts.map(([from, to]) => `cut ${from} ↔ ${to}`),
+    ...(group.length > 0 ? ['split m0'] : []),
+  ]
+  const [, labels, more = 0] = /Now: (.*?)(?: and (\d+) more)?\./.exec(now) ?? []
+  expect(now.includes('No fault is active')).toBe(expected.length === 0)
+  expect((labels?.split('; ').length ?? 0) + Number(more)).toBe(expected.length)
+  for (const label of labels?.split('; ') ?? []) expect(label).toMatch(new RegExp(`^(?:${expected.join('|')})`))
+}
+
+function compareFindings(findings, sim, hosts, truths) {
+  const events = new Lists(sim).future.toReversed()
+  const times = [...new Set([...events.map(({ atMs }) => atMs), ...truths.map(({ fromMs }) => fromMs)])].sort(
+    (one, other) => one - other,
+  )
+  const truthAt = (ms) => truths.findLast(({ fromMs }) => fromMs <= ms)
+  /** The first time from then on at which the condition holds. */
+  const when = (fromMs, holds) => {
+    const lists = new Lists(sim)
+    return times.find((ms) => ms >= fromMs && holds(lists.advance(ms), ms))
+  }
+  expect(findings).not.toEqual([])
+  for (const finding of findings) {
+    const truth = truths.find(({ fromMs }) => finding.startsWith(`${seconds(fromMs)} s `))
+    const { fromMs } = truth
+    const sides = sidesOf(hosts, truth)
+    const [, ended] = /^\S+ s (m\d+) (?:crashed|vanished)\./.exec(finding) ?? []
+    const before = sidesOf(hosts, truths[truths.indexOf(truth) - 1])
+    const isLost = (observer, subject) =>
+      ended === undefined
+        ? sides.has(subject) &&
+          sides.get(observer) !== sides.get(subject) &&
+          before.get(observer) === before.get(subject)
+        : subject === ended
+    if (finding.includes('First detected')) {
+      const first = events.find((one) => one.atMs > fromMs && isDoubt(one) && isLost(one.observer, one.subject))
+      expect(finding).toMatch(
+        new RegExp(`by ${first.observer}, which \\w+ ${first.subject} after ${duration(first.atMs - fromMs)}`),
+      )
+    }
+    if (finding.includes('All removals')) {
+      const goneMs = when(fromMs, ({ lists }) =>
+        [...lists].every(([observer, list]) => ![...list.keys()].some((subject) => isLost(observer, subject))),
+      )
+      expect(finding).toContain(`were done after ${duration(goneMs - fromMs)}.`)
+    }
+    if (/agreed|as correct|still wrong/.test(finding)) {
+      const rightMs = when(fromMs, (lists, ms) => lists.verdicts(hosts, truthAt(ms)).every(([, , isRight]) => isRight))
+      if (finding.includes('still wrong'))
+        expect(rightMs ?? Infinity).toBeGreaterThanOrEqual(
+          truths.find((one) => one.fromMs > fromMs)?.fromMs ?? rounded(sim.now),
+        )
+      else expect(finding).toMatch(new RegExp(`[aA]fter ${duration(rightMs - fromMs)}`))
+    }
+  }
+}
+
+const seeds = (count) => Array.from({ length: IS_FULL ? 8 * count : count }, (_, index) => index + 1)
+
+it.each([...seeds(3).map((seed) => [5, 14, seed]), ...seeds(1).map((seed) => [40, 6, seed])])(
+  'With %i members and %i commands, the page is right at every change (seed %i)',
+  async (members, length, seed) => {
+    const { sim, truths } = await generatedRun(seed, members, length)
+    await using _ = sim
+    await compare(sim, truths)
+  },
+)
+
+it.each(seeds(2))('The page of a generated scenario is right at every change (seed %i)', async (seed) => {
+  let played
+  const scenario = drawScenario(seed, { membersAtLeast: 5, membersAtMost: 5, lengthAtMostMs: 40_000, namesakes: false })
+  await play(scenario, { onSimulation: (sim) => void (played = sim) })
+  await compare(played)
+})
+
+it('The page is right at every change of a draining leave', async () => {
+  await using sim = await drainingRun()
+  const moments = await compare(sim)
+  expect(moments.map(({ now }) => now)).toContainEqual(expect.stringContaining('Listed as leaving: m1.'))
+})
