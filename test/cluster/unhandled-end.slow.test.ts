@@ -25,6 +25,7 @@ describe.each([false, true])('An error that closes a member, with thread: %s,', 
     ['a handler that is removed again', (cluster) => cluster.on('error', Object).off('error', Object)],
     ['a reader of events() that has stopped', (cluster) => void cluster.events().return()],
     ['a reader of settled() that has stopped', (cluster) => void cluster.settled().return()],
+    ['a handler of close that only cleans up', (cluster) => cluster.on('close', () => {})],
     ['a Socket.IO emitter', createEmitter],
   ])('is uncaught beside %s', async (_, prepare) => {
     expect(await lose(thread, prepare)).toEqual({ uncaught: ['ROLLCALL_NAME_TAKEN'], warnings: [] })
@@ -32,7 +33,7 @@ describe.each([false, true])('An error that closes a member, with thread: %s,', 
 
   it.each([
     ['a handler of error', (cluster) => cluster.on('error', () => {})],
-    ['a handler of close', (cluster) => cluster.once('close', () => {})],
+    ['a handler of close that takes the reason', (cluster) => cluster.once('close', (_reason) => {})],
     ['a reader of closed', (cluster) => cluster.closed],
   ])('is left to %s', async (_, prepare) => {
     expect(await lose(thread, prepare)).toEqual({ uncaught: [], warnings: [] })

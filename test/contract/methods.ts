@@ -4,7 +4,7 @@ import { type ContractDriver, type ContractWorld, stage } from './world.ts'
 
 const PATIENT = { timeoutMs: 60_000 }
 
-const soldOut = () => Object.assign(new Error('no seat is left'), { code: 'SOLD_OUT' })
+const soldOut = () => Object.assign(new Error('no seat is left'), { code: 'SOLD_OUT', expose: true })
 
 /** Rejects as `fetch` and `setTimeout` do when their signal aborts. */
 const untilAborted = (signal) =>
@@ -103,7 +103,7 @@ export function methodsContract(driver: ContractDriver): void {
         expect(warnings).toEqual([])
       })
 
-      it('warns where its handler has a bug: an error without a code, or a reply that cannot be sent', async () => {
+      it('warns where its handler has a bug: an error that is not exposed, or a reply that cannot be sent', async () => {
         const { callee, call, warnings } = await start()
         const bug = new TypeError('x is not a function')
         callee.method('bug').handle(() => Promise.reject(bug))

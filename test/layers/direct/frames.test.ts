@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { encodeFailure } from '../../../src/layers/direct/failure.ts'
 import {
   CANCEL_LIMIT,
   decodeCancel,
@@ -29,6 +30,13 @@ it.each([
     frameCost(frame),
   ])
   expect(decodeFrame(bytes.subarray(0, -2))).toBeUndefined()
+})
+
+it.each([
+  ['83a6726561736f6ea57468726577a76d657373616765a26e6fa4636f646507', {}],
+  ['84a6726561736f6ea57468726577a76d657373616765a26e6fa4636f646507a66578706f7365c3', { expose: true }],
+])('The payload %s of a failure has the documented format', (hex, fields) => {
+  expect(Buffer.from(encodeFailure('threw', { message: 'no', code: 7, ...fields })).toString('hex')).toBe(hex)
 })
 
 it('A frame of an unknown type is ignored', () => {

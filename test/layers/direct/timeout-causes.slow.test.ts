@@ -44,7 +44,9 @@ describe.each([false, true])('The timeout of a request, with thread: %s', (threa
       .method('reset')
       .handle(() => new Promise(() => {}))
     const failure = sim.settle(sim.cluster(CALLER).method('reset').call(PEER, 1))
-    await expect(failure).rejects.toThrow(/not replied to "reset" within 1000 ms: it has received.*its handler is slow/)
+    await expect(failure).rejects.toThrow(
+      /not replied to "reset" within 10000 ms: it has received.*its handler is slow/,
+    )
   })
 
   it.each([7, 613])('suggests a crash after %i ms without an acknowledgement', async (timeoutMs) => {
