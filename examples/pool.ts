@@ -22,7 +22,7 @@ if (name === 'dispatcher') {
   function dispatch(): void {
     if (jobs.length === 0 && busy.size === 0) process.exit()
     for (const worker of cluster.peers()) {
-      const job = busy.has(worker.name) ? undefined : jobs.shift()
+      const job = worker.leaving || busy.has(worker.name) ? undefined : jobs.shift()
       if (job !== undefined) void run(job, worker.name)
     }
   }

@@ -13,17 +13,12 @@ const cluster = new Cluster({
   port: UDP_PORT === undefined ? undefined : Number(UDP_PORT), // undefined: 7390
   seeds: ROLLCALL_SEEDS,
   keys: ROLLCALL_KEY,
+  leaveOn: ['SIGTERM', 'SIGINT'],
 })
 cluster.on('join', (member) => console.log('join', member.name, member.address))
 cluster.on('leave', (member, reason) => console.log('leave', member.name, reason))
 cluster.on('warning', (warning) => console.warn(warning.message))
-process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short; a second Ctrl-C does
-for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void cluster.leave())
 
-cluster.start().then(
-  ({ joined }) => console.log(joined ? 'joined' : 'no seed has answered yet, still trying', cluster.self.name, cluster.self.address),
-  (error) => {
-    if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
-  },
-)
+const { joined } = await cluster.start()
+console.log(joined ? 'joined' : 'no seed has answered yet, still trying', cluster.self.name, cluster.self.address)
 // #endregion

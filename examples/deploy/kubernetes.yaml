@@ -45,7 +45,7 @@ spec:
         app: hello
     spec:
       # After SIGTERM the service itself serves on for 7 s, until no balancer sends it anything: it needs no preStop. The rest is for
-      # requests that are under way, and then for the leave, which takes a second at most.
+      # requests that are under way, and then for the leave, which takes up to 8 s.
       # If your service cannot wait, give its container lifecycle: { preStop: { exec: { command: [sleep, "7"] } } }
       terminationGracePeriodSeconds: 30
       containers:

@@ -31,8 +31,8 @@ cluster.on('close', () => connections.forEach((connection) => connection.close()
 
 // #region load
 setInterval(() => {
-  if (cluster.state !== 'running') return // setMetadata() rejects after leave()
-  void cluster.setMetadata({ ...cluster.self.metadata, load: measureLoad() })
+  if (cluster.state !== 'running') return // it would reject once the member has left
+  void cluster.updateMetadata({ load: measureLoad() })
 }, 1000).unref()
 // #endregion
 

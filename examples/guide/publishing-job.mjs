@@ -4,7 +4,8 @@ import { Cluster } from 'rollcall'
 
 const [name, port, ...seeds] = process.argv.slice(2)
 const { HOST = '127.0.0.1', ROLLCALL_CLUSTER, ROLLCALL_KEY } = process.env
-const cluster = new Cluster({ name, host: HOST, port, seeds, cluster: ROLLCALL_CLUSTER, keys: ROLLCALL_KEY })
+const options = { name, host: HOST, port, seeds, keys: ROLLCALL_KEY }
+const cluster = new Cluster({ ...options, cluster: ROLLCALL_CLUSTER, leaveOn: ['SIGTERM', 'SIGINT'] })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
 
@@ -17,28 +18,14 @@ async function runBatch(token) {
   return id
 }
 
-// #region stop
-const batches = new Set() // the batch of an earlier term may still be running
-let isStopping = false
-
+// #region job
 lease.on('gain', async ({ token, signal }) => {
-  while (!isStopping) {
-    const batch = runBatch(token).then((result) => cluster.topic('billed').publish(result))
-    batches.add(batch)
-    await batch.finally(() => batches.delete(batch))
-    await sleep(200, undefined, { signal }) // ends the job when the term ends
+  while (!signal.aborted) {
+    const result = await runBatch(token)
+    await cluster.topic('billed').publish(result) // also during a leave
+    await sleep(200, undefined, { signal })
   }
 })
-
-async function stop() {
-  isStopping = true // begin no further batch
-  await Promise.allSettled(batches)
-  await cluster.leave() // delivers what has been published
-}
-process.on('SIGTERM', stop) // a repeated SIGTERM does no harm
-process.once('SIGINT', stop)
 // #endregion
 
-await cluster.start().catch((error) => {
-  if (!isStopping) throw error
-})
+await cluster.start()

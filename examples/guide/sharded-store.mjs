@@ -36,9 +36,13 @@ function pauseMs(tries) {
   return Math.min(FIRST_PAUSE_MS * 2 ** tries, LONGEST_PAUSE_MS)
 }
 
+function isStopping({ leaving, metadata }) {
+  return Boolean(leaving || metadata.draining)
+}
+
 /** Equal on members that list the same stores, and agree on which of them are stopping. */
 function hashOf(stores) {
-  const list = stores.map(({ name, instance, metadata }) => [name, instance, Boolean(metadata.draining)])
+  const list = stores.map((store) => [store.name, store.instance, isStopping(store)])
   return createHash('sha256').update(JSON.stringify(list)).digest('base64').slice(0, 16)
 }
 
@@ -68,7 +72,7 @@ export function shardedStore(cluster) {
     if (hash === latestView?.hash) return latestView
 
     const self = cluster.self.name
-    const owners = stores.filter(({ metadata }) => !metadata.draining)
+    const owners = stores.filter((store) => !isStopping(store))
     const ownerOf = (key) => ownersOf(owners, key)[0]?.name
     const isOwner = owners.some(({ name }) => name === self)
     latestView = {
@@ -199,7 +203,8 @@ export function shardedStore(cluster) {
 
   /** A write that has taken effect must not be repeated, since it could then undo a later one. */
   function mayRetry(method, error) {
-    if (error.code === 'ROLLCALL_MESSAGE' || ['leaving', 'closed'].includes(cluster.state)) return false
+    if (error.code === 'ROLLCALL_MESSAGE' || cluster.state === 'closed') return false
+    if (error.code === 'ROLLCALL_STATE' && cluster.state === 'leaving') return false // the leave is about to end
     return method === methods.read || error.mayHaveRun === false || (error.remote ?? error).code === 'STORE_NOT_READY'
   }
 
@@ -210,7 +215,7 @@ export function shardedStore(cluster) {
 
   async function handOver() {
     const deadline = performance.now() + HAND_OVER_MS
-    await cluster.setMetadata({ ...cluster.self.metadata, draining: true })
+    await cluster.updateMetadata({ draining: true })
     while (currentView().strays.size > 0 && performance.now() < deadline) await sleep(FIRST_PAUSE_MS)
     return [...entries.values()].filter(({ value }) => value !== undefined).length
   }

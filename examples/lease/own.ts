@@ -6,11 +6,10 @@ import { Cluster } from 'rollcall'
 import { ownershipByLease } from './service.ts'
 
 const { NAME, PORT = '0', SEEDS, ROLLCALL_CLUSTER, ROLLCALL_KEY } = process.env
-const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS, keys: ROLLCALL_KEY })
+const options = { name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS, keys: ROLLCALL_KEY }
+const cluster = new Cluster({ ...options, cluster: ROLLCALL_CLUSTER, leaveOn: ['SIGTERM', 'SIGINT'] })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const ledger = ownershipByLease(cluster, ['m0', 'm1', 'm2'])
-process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
-process.once('SIGTERM', () => void cluster.leave())
 await cluster.start()
 
 let owned = false

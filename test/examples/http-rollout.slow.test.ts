@@ -55,7 +55,7 @@ describe('The deployment test fails a service that', () => {
     [
       'times out in its shutdown',
       /Property failed.*m\d.*code 1/,
-      ['await cluster.leave()', 'setTimeout(() => process.exit(1), 3170)'],
+      ['// 3. close', '\nawait sleep(3170)\nprocess.exit(1)'],
     ],
     [
       'waits for the balancer to close its idle connections',

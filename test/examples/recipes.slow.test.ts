@@ -82,7 +82,7 @@ describe.each(RECIPES)('$path', (recipe) => {
   })
 })
 
-it.each([SHUTDOWN, DEPLOY, BACKEND])('$path keeps its other metadata when it drains', async (recipe) => {
+it.each([DEPLOY, BACKEND])('$path keeps its other metadata when it drains', async (recipe) => {
   await using sim = await simulate(recipe)
   const { cluster } = sim.service('m0')
   await sim.call('m0', () => cluster.setMetadata({ zone: 'west', draining: false }))

@@ -145,6 +145,31 @@ it('sends a put that is refused to the next owner', async () => {
   expect(await valuesAt(sim, 'm0', [key])).toEqual(new Set(['late']))
 })
 
+it('repeats a refused put for a handler that finishes during a leave', async () => {
+  await using sim = await start(['m0', 'm1', 'client'])
+  const key = keyOf('m1', ['m0', 'm1'])
+  const client = sim.cluster('client')
+  await sim.call('client', (store) => {
+    client.method('save').handle(() => new Promise((later) => setTimeout(later, 50)).then(() => store.put(key, 'saved')))
+  })
+  sim.link('m1', 'client', { latencyMs: 200 })
+  const saved = sim.call('m0', () => sim.cluster('m0').method('save').call('client', null, { timeoutMs: 5000 }))
+  await sim.run(10)
+  await sim.call('m1', (store) => void store.handOver())
+  await sim.call('client', () => void client.leave())
+  expect(await saved).toBe(true)
+})
+
+it('refuses a put from a peer that does not know yet that a store is leaving', async () => {
+  await using sim = await start(3)
+  const key = keyOf('m1', ['m0', 'm1', 'm2'])
+  sim.link('m1', 'm0', { latencyMs: 300 })
+  await sim.call('m1', () => void sim.cluster('m1').leave())
+  await putAll(sim, 'm0', 'late', [key])
+  await sim.run(3000)
+  expect(await valuesAt(sim, 'm2', [key])).toEqual(new Set(['late']))
+})
+
 it('keeps the keys that are refused, and counts them when its time is up', async () => {
   await using sim = await start(2)
   await putAll(sim, 'm0', 'kept')

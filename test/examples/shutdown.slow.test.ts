@@ -67,28 +67,20 @@ describe('The documented order loses no request', LIMIT, () => {
   })
 })
 
-/** The service with the numbered steps of its shutdown in another order. */
+/** The service with the numbered steps of its shutdown in another order. Step 4 is an explicit leave. */
 function reordered(order) {
   const source = read('examples/guide/shutdown.mjs')
   const steps = source.match(/^(?:.*closeAllConnections.*\n)?.* \/\/ \d\. \w+\n/gm)
-  expect(steps).toHaveLength(4)
-  return source.replace(steps.join(''), order.map((number) => steps[number - 1]).join(''))
+  expect(steps).toHaveLength(3)
+  return source.replace(steps.join(''), order.map((number) => steps[number - 1] ?? 'await cluster.leave()\n').join(''))
 }
 
 describe('Requests fail if the service', LIMIT, () => {
   it.for([
-    ['leaves before it drains', [1, 2, 4, 3], /no request fails.*: 502 /],
-    ['does not wait', [1, 3, 4], /no request fails.*ECONNREFUSED/],
-    ['does not announce', [2, 3, 4], /no request fails.*(?:ECONNREFUSED|: 502 )/],
+    ['leaves before it closes its server', [1, 2, 4, 3], /no request fails.*: 502 /],
+    ['does not wait', [1, 3], /no request fails.*ECONNREFUSED/],
+    ['does not announce', [2, 3], /no request fails.*ECONNREFUSED/],
   ])('%s', async ([, order, failure], { signal }) => {
     await expect(deploy(save(reordered(order)), { signal })).rejects.toThrow(failure)
-  })
-
-  // Only a request that crosses the leave fails, so this takes load and long links.
-  it.runIf(IS_FULL)('asks peers that are draining', async ({ signal }) => {
-    const source = read('examples/guide/shutdown.mjs').replace('!metadata.draining', 'true')
-    await expect(deploy(save(source), { requestsPerCheck: 20, runs: 60, signal })).rejects.toThrow(
-      /no request fails.*: 502 /,
-    )
   })
 })

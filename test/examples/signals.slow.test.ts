@@ -1,26 +1,13 @@
 /** A supervisor signals the process group, and a wrapper such as npm forwards the signal as well. */
-import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
-import { read, ROOT } from '../repository.ts'
+import { ROOT } from '../repository.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 
 answersNode()
 
 const KEY = Buffer.alloc(32, 7).toString('base64')
-
-it('Every recipe that handles SIGTERM once goes on listening to it', () => {
-  const files = ['examples', 'src/docs', 'sim/docs'].flatMap((folder) =>
-    readdirSync(join(ROOT, folder), { recursive: true }).map((file) => join(folder, file)),
-  )
-  const recipes = ['README.md', ...files]
-    .filter((file) => /\.(ts|mjs|md)$/.test(file))
-    .flatMap((file) => read(file).split('```'))
-    .filter((code) => /once\((process, )?('SIGTERM'|signal,)/.test(code) && code.includes('SIGTERM'))
-  expect(recipes.length).toBeGreaterThanOrEqual(9)
-  for (const code of recipes) expect(code).toContain("process.on('SIGTERM', () => {})")
-})
 
 /** Repeats the signal until the example has ended. */
 async function endOf(example, signal) {
@@ -31,17 +18,25 @@ async function endOf(example, signal) {
   expect(sim.process('m1').running).toBe(true)
   // Without replies, the leave takes its full time.
   sim.partition(['m1'])
+  const [cluster, startMs] = [sim.cluster('m1'), sim.now]
   while (sim.process('m1').running && sim.now < 30_000) {
     sim.signal('m1', signal)
     await sim.run(20)
   }
-  return sim.process('m1').signal ?? sim.process('m1').exitCode
+  return { signal: sim.process('m1').signal, state: cluster.state, tookMs: sim.now - startMs }
 }
 
-it.each(['service', 'deploy/service'])('%s ignores SIGTERM to the end of its shutdown', async (example) =>
-  expect(await endOf(example, 'SIGTERM')).toBe(0),
-)
+it.each([
+  ['service', 500],
+  ['deploy/service', 7000],
+])('%s ignores SIGTERM to the end of its shutdown', async (example, leastMs) => {
+  const end = await endOf(example, 'SIGTERM')
+  expect(end).toMatchObject({ signal: 'SIGTERM', state: 'closed' })
+  expect(end.tookMs).toBeGreaterThan(leastMs)
+})
 
-it.each(['service', 'deploy/service'])('%s ends at a second Ctrl-C', async (example) => {
-  expect(await endOf(example, 'SIGINT')).toBe('SIGINT')
+it('deploy/service skips its wait at a second Ctrl-C, and still leaves', async () => {
+  const end = await endOf('deploy/service', 'SIGINT')
+  expect(end).toMatchObject({ signal: 'SIGINT', state: 'closed' })
+  expect(end.tookMs).toBeLessThan(3000)
 })

@@ -89,13 +89,12 @@ export class Terminal implements AsyncDisposable {
     }
   }
 
-  /** Its exit code, once it has ended. */
-  get ended(): Promise<number | null> {
-    return this.#ended.then(() => this.#process.exitCode)
+  /** Its exit code, or the signal that has ended it. */
+  get ended(): Promise<number | string | null> {
+    return this.#ended.then(() => this.#process.exitCode ?? this.#process.signalCode)
   }
 
-  /** Its exit code. */
-  end(signal: NodeJS.Signals): Promise<number | null> {
+  end(signal: NodeJS.Signals): Promise<number | string | null> {
     this.#process.kill(signal)
     return this.ended
   }

@@ -56,7 +56,7 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
       ROLLCALL_SEEDS: '',
     })
     await service.hasPrinted(/^joined one 127\.0\.0\.1:\d+$/m)
-    expect(await service.end('SIGTERM')).toBe(0)
+    expect(await service.end('SIGTERM')).toBe('SIGTERM')
   })
 
   it('start with a key, as the page on deployment shows', async () => {

@@ -1,4 +1,4 @@
-/** The job of the manual's "Stop a job that sends messages", in three real processes. */
+/** The manual's job that publishes, in three real processes. */
 import { spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -35,7 +35,7 @@ it('survives 20 graceful stops and 5 pauses past its term, and publishes every b
   const nextBatch = (from = batches.length) => vi.waitUntil(() => batches[from], PATIENCE)
   const stop = async ({ child, ended, name }) => {
     child.kill('SIGTERM')
-    expect(await ended, processes.get(name).stderr).toEqual([0, null])
+    expect(await ended, processes.get(name).stderr).toEqual([null, 'SIGTERM'])
   }
 
   for (const name of ['a', 'b', 'c']) start(name)

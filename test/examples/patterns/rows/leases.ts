@@ -86,7 +86,7 @@ export const fenced: Pattern = {
 
 export const publishing: Pattern = {
   goal: 'batches run, and each one that has begun is published',
-  code: `${LEASE}\n${shown(PAGE, 'let isStopping')}`,
+  code: `${LEASE}\n${shown(PAGE, "topic('billed')")}`,
   members: 3,
   options: (host) => ({ name: VOTERS[host] }),
   setUp(run, code) {
@@ -118,13 +118,13 @@ export const publishing: Pattern = {
     }
   },
   mistakes: {
-    'leaves during a batch': {
-      edit: [/await Promise\.allSettled.*/, ''],
-      steps: ['m0', 'm1', 'm2'].flatMap((host) => stop(7000, host)),
-      finds: /uncaught in m\d: .*leaving/,
+    'does not await its batch': {
+      edit: [/const result = [^]*?publish\(result\)/, "void runBatch(token).then((id) => cluster.topic('billed').publish(id))"],
+      steps: [...stop(7000, 'm0'), ...stop(7000, 'm1')],
+      finds: /lacks batch|uncaught in m\d/,
     },
     'exits without leaving': {
-      edit: [/await Promise\.allSettled[^]*?published\n/, 'process.exit(0)\n'],
+      edit: [/^/, "process.on('SIGTERM', () => process.exit(0))\n"],
       steps: [...stop(7000, 'm0'), ...stop(7000, 'm1')],
       finds: /lacks batch/,
     },

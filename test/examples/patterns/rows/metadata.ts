@@ -66,6 +66,6 @@ export const load: Pattern = {
     })
   },
   mistakes: {
-    'publishes only the load': { edit: ['...cluster.self.metadata, ', ''], steps: [], finds: /has lost its role/ },
+    'publishes only the load': { edit: ['updateMetadata', 'setMetadata'], steps: [], finds: /has lost its role/ },
   },
 }
