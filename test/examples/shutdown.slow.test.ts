@@ -77,7 +77,7 @@ function reordered(order) {
 
 describe('Requests fail if the service', LIMIT, () => {
   it.for([
-    ['leaves before it closes its server', [1, 2, 4, 3], /no request fails.*: 502 /],
+    ['leaves before it closes its server', [1, 2, 4, 3], /no request fails.*: 502\b/],
     ['does not wait', [1, 3], /no request fails.*ECONNREFUSED/],
     ['does not announce', [2, 3], /no request fails.*ECONNREFUSED/],
   ])('%s', async ([, order, failure], { signal }) => {
