@@ -8,15 +8,15 @@ import { checkProperty } from 'rollcall/sim'
 import { shardedStore } from './sharded-store.mjs'
 
 const hasBug = process.env.BUG === '1'
+const stores = new Map()
 
-function service({ cluster }) {
-  const store = shardedStore(cluster)
-  process.on('SIGTERM', async () => {
-    if (hasBug) void store.handOver()
-    else await store.handOver()
-    await cluster.leave()
-  })
-  return store
+function service({ name, cluster }) {
+  stores.set(name, shardedStore(cluster))
+  return stores.get(name)
+}
+
+async function handOver(name) {
+  if (!hasBug) await stores.get(name).handOver()
 }
 
 test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
@@ -24,7 +24,7 @@ test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
     signal,
     faults: ['deploy'],
     rollout: { graceMs: 30_000 },
-    options: () => ({ metadata: { role: 'store' } }),
+    options: (name) => ({ metadata: { role: 'store' }, leaveOn: ['SIGTERM'], onShutdown: () => handOver(name) }),
     service,
     calls: Array.from({ length: 1000 }, (_, index) => `key-${index}`),
     call: (store, key) => store.put(key, 'saved'),

@@ -12,10 +12,17 @@ const HAND_OVER_MS = 20_000
 /** By then, the first stores have found each other. */
 const START_MS = 3000
 
+/** By host: what its current process does at a stop. */
+const hooks = new Map()
+
 export const shardedStore: Pattern = {
   goal: 'a read returns the last acknowledged write',
   code: readFile('examples/guide/sharded-store.mjs'),
-  options: (host) => ({ metadata: { ...ordinaryMetadata(host), role: 'store' } }),
+  options: (host) => ({
+    metadata: { ...ordinaryMetadata(host), role: 'store' },
+    leaveOn: ['SIGTERM'],
+    onShutdown: () => hooks.get(host)(),
+  }),
   setUp(run, code) {
     /** A put's value is its index. A deletion has none. `endMs` is set once a write is acknowledged. */
     const writes = []
@@ -69,14 +76,13 @@ export const shardedStore: Pattern = {
       host.signal.addEventListener('abort', () => {
         for (const each of writes) each.isExcused ||= isExcused && entries.has(each.key)
       })
-      process.once('SIGTERM', async () => {
+      hooks.set(run.hostOf(host), async () => {
         const startMs = run.now
         let wasAlone = false
         run.every(host, 500, () => (wasAlone ||= run.faults.serving.length === 0))
         await store.handOver()
         const hadObstacle = wasAlone || run.faults.since(startMs - 10_000).length > 0
         isExcused = hadObstacle && run.now - startMs >= HAND_OVER_MS - 100
-        await host.cluster.leave()
       })
       let clockMs = 0
       // Most writes come during faults and changes. Too many others would replace a lost value before it is read.
