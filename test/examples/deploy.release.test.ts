@@ -11,27 +11,47 @@ describe.skipIf(process.platform === 'win32')('The service for containers', () =
     readonly get: (path: string) => Promise<Response>
   }
 
-  async function service(name: string, port: number, seed: number, env: Readonly<Record<string, string>> = {}): Promise<Service> {
+  async function service(
+    name: string,
+    port: number,
+    seed: number,
+    env: Readonly<Record<string, string>> = {},
+  ): Promise<Service> {
     const http = await freePort()
     const shared = { HOST: '127.0.0.1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64'), DRAIN_MS: '0' }
-    const terminal = new Terminal(join(ROOT, 'dist/examples/deploy/service.js'), [], { ...shared, NAME: name, UDP_PORT: `${port}`, HTTP_PORT: `${http}`, ROLLCALL_SEEDS: `127.0.0.1:${seed}`, ...env })
-    return { terminal, get: (path) => fetch(`http://127.0.0.1:${http}${path}`), [Symbol.asyncDispose]: () => terminal[Symbol.asyncDispose]() }
+    const terminal = new Terminal(join(ROOT, 'dist/examples/deploy/service.js'), [], {
+      ...shared,
+      NAME: name,
+      UDP_PORT: `${port}`,
+      HTTP_PORT: `${http}`,
+      ROLLCALL_SEEDS: `127.0.0.1:${seed}`,
+      ...env,
+    })
+    return {
+      terminal,
+      get: (path) => fetch(`http://127.0.0.1:${http}${path}`),
+      [Symbol.asyncDispose]: () => terminal[Symbol.asyncDispose](),
+    }
   }
 
-  it('is ready though it is the only one left, finds those that come later, and ends in order when it is told to', LIMIT, async () => {
-    const [port, seed] = [await freePort(), await freePort()]
-    await using only = await service('one', port, seed)
-    await only.terminal.hasPrinted('no seed has answered')
-    expect((await only.get('/ready')).status).toBe(200)
-    await using other = await service('two', seed, port)
-    await only.terminal.hasPrinted('join two')
-    await other.terminal.hasPrinted('join one')
-    expect(await (await only.get('/')).text()).toBe('one\ntwo\n')
-    expect(await other.terminal.end('SIGTERM')).toBe('SIGTERM')
-    await only.terminal.hasPrinted('leave two left')
-    expect((await only.get('/ready')).status).toBe(200)
-    expect(await only.terminal.end('SIGTERM')).toBe('SIGTERM')
-  })
+  it(
+    'is ready though it is the only one left, finds those that come later, and ends in order when it is told to',
+    LIMIT,
+    async () => {
+      const [port, seed] = [await freePort(), await freePort()]
+      await using only = await service('one', port, seed)
+      await only.terminal.hasPrinted('no seed has answered')
+      expect((await only.get('/ready')).status).toBe(200)
+      await using other = await service('two', seed, port)
+      await only.terminal.hasPrinted('join two')
+      await other.terminal.hasPrinted('join one')
+      expect(await (await only.get('/')).text()).toBe('one\ntwo\n')
+      expect(await other.terminal.end('SIGTERM')).toBe('SIGTERM')
+      await only.terminal.hasPrinted('leave two left')
+      expect((await only.get('/ready')).status).toBe(200)
+      expect(await only.terminal.end('SIGTERM')).toBe('SIGTERM')
+    },
+  )
 
   it('serves on after SIGTERM, while it says that it is not ready', LIMIT, async () => {
     await using only = await service('one', await freePort(), await freePort(), { DRAIN_MS: '60000' })

@@ -150,7 +150,9 @@ it('repeats a refused put for a handler that finishes during a leave', async () 
   const key = keyOf('m1', ['m0', 'm1'])
   const client = sim.cluster('client')
   await sim.call('client', (store) => {
-    client.method('save').handle(() => new Promise((later) => setTimeout(later, 50)).then(() => store.put(key, 'saved')))
+    client
+      .method('save')
+      .handle(() => new Promise((later) => setTimeout(later, 50)).then(() => store.put(key, 'saved')))
   })
   sim.link('m1', 'client', { latencyMs: 200 })
   const saved = sim.call('m0', () => sim.cluster('m0').method('save').call('client', null, { timeoutMs: 5000 }))

@@ -44,7 +44,10 @@ it.each([`program: () => ({ entry: 'server.js' })`, 'service: () => void setTime
 it('Copies of the examples find their programs', async () => {
   cpSync(path('node_modules/rollcall/examples'), path('examples'), { recursive: true })
   project.write('examples/package.json', '{ "type": "module" }')
-  expect(await tsx('examples/deploy-test.ts')).toMatchObject({ code: 0, out: 'while draining: 503\nended by: SIGTERM\n' })
+  expect(await tsx('examples/deploy-test.ts')).toMatchObject({
+    code: 0,
+    out: 'while draining: 503\nended by: SIGTERM\n',
+  })
   const store = 'run --members 3 --service examples/store/property.ts'.split(' ')
   expect(await tsx('node_modules/rollcall/dist/sim/cli/main.js', ...store)).toMatchObject({ code: 0 })
 })

@@ -119,7 +119,10 @@ export const publishing: Pattern = {
   },
   mistakes: {
     'does not await its batch': {
-      edit: [/const result = [^]*?publish\(result\)/, "void runBatch(token).then((id) => cluster.topic('billed').publish(id))"],
+      edit: [
+        /const result = [^]*?publish\(result\)/,
+        "void runBatch(token).then((id) => cluster.topic('billed').publish(id))",
+      ],
       steps: [...stop(7000, 'm0'), ...stop(7000, 'm1')],
       finds: /lacks batch|uncaught in m\d/,
     },
