@@ -7,10 +7,12 @@ import { STAGE } from '../client/intake/work.ts'
 import { handlerContextOf } from '../client/isolate.ts'
 import { Lifecycle } from '../client/lifecycle.ts'
 import type { Member } from '../client/member.ts'
+import { type Memory, memoryOf } from '../client/memory.ts'
 import { Admission, View } from '../client/view.ts'
 import type { Warn } from '../client/warn.ts'
 import { RollcallError } from '../errors.ts'
 import { STREAMS } from '../layers/streams/layer.ts'
+import { AMPLE_BUDGET, budgetFor } from '../protocol/tools/memory.ts'
 import type { OpenPort, Port, RuntimeEvent, RuntimeOptions } from '../runtime/port.ts'
 import { Warnings } from '../runtime/warnings.ts'
 import { inStartContext, type Surroundings } from '../surroundings.ts'
@@ -43,6 +45,7 @@ export interface Parts<M = unknown, D = unknown> {
   readonly listeners: Listeners<M, D>
   readonly settled: SettledViews<M>
   readonly intake: Intake<M>
+  readonly memory: Memory
   readonly port: Port
   readonly clients: Clients<M>
   readonly probes: PendingProbes
@@ -76,17 +79,20 @@ export function createParts<M, D>(blueprint: Blueprint<M, D>, onEvent: (event: R
   const self = initialSelf(options, surroundings, metadata.value)
   const view = new View<M>(self, new Admission<M>(options, refused, warnings), { observes: observe })
   const ring = newRing(options, surroundings)
-  const port = openPort(runtimeOptionsOf(blueprint, self, ring), onEvent)
+  const limits = surroundings.memoryLimits?.()
+  const memory = memoryOf(limits === undefined ? AMPLE_BUDGET : budgetFor(limits))
+  const port = openPort({ ...runtimeOptionsOf(blueprint, self, ring), memory: memory.budget }, onEvent)
 
   const intake: Intake<M> = new Intake<M>({
     view,
     surroundings,
     unref,
+    memory,
     post: (command) => port.post({ type: 'layer', layer: STREAMS.name, command }),
   })
-  const losses = new Losses(warn)
-  const readers = new Readers<M>({ view, surroundings, warnings, losses, work: intake.work })
-  const shared = { view, surroundings, handlerContext, unref, refused, warnings, warn, intake, losses }
+  const losses = new Losses(warn, memory.budget)
+  const readers = new Readers<M>({ view, surroundings, warnings, losses, memory, work: intake.work })
+  const shared = { view, surroundings, handlerContext, unref, refused, warnings, warn, intake, losses, memory }
   const messages: Messages<M> = new Messages<M>({
     ...shared,
     readers,
@@ -113,6 +119,7 @@ export function createParts<M, D>(blueprint: Blueprint<M, D>, onEvent: (event: R
     settled: new SettledViews<M>({ view, surroundings, unref }),
     pools: new Pools<M>({ view, surroundings, warnings, probeIntervalMs, answersProbe }),
     ...keysOf({ options, surroundings, lifecycle, warnings, port, ring }),
+    memory,
     keepAlive,
   }
 }

@@ -1,5 +1,6 @@
 /** Warnings to operators: how many are given, and what those say that come from datagrams and from the engine. */
 import { RollcallError } from '../errors.ts'
+import { budgetText, type MemoryBudget } from '../protocol/tools/memory.ts'
 import type { Engine } from '../protocol/engine.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { type Address, addressText, type Claim, startOf } from '../protocol/types.ts'
@@ -93,8 +94,8 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
   }
 }
 
-export function unreadWarning(): RollcallError {
-  return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
+export function unreadWarning(budget: MemoryBudget): RollcallError {
+  return new RollcallError('ROLLCALL_OVERFLOW', `a reader of events() is too slow, and misses messages: move slow work out of the loop. ${budgetText(budget)}`)
 }
 
 export function unreachedByWarning(peer: Claim, self: Claim): RollcallError {

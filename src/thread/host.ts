@@ -30,7 +30,7 @@ export class ThreadHost {
     this.#surroundings = surroundings
     this.#link = link
     this.#runtime = new Runtime(options, LAYERS, surroundings, (event) => this.#onEvent(event))
-    this.#pressure = new Pressure(this.#runtime)
+    this.#pressure = new Pressure(this.#runtime, options.memory)
   }
 
   receive(message: ToHost): void {

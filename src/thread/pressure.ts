@@ -1,13 +1,11 @@
 /** Bounds the messages that wait for a blocked service, by telling the layers how far it is behind. */
 import { layerNamed } from '../layers/index.ts'
 import type { Backpressure } from '../protocol/layer.ts'
+import { AMPLE_BUDGET, type MemoryBudget, shareOf } from '../protocol/tools/memory.ts'
 import type { Port, RuntimeEvent } from '../runtime/port.ts'
 
 /** Above this backlog, peers are paused until half of it has been handled. */
 export const PAUSE_BYTES: number = 4 * 1024 * 1024
-
-/** Above this backlog, messages without flow control are dropped. */
-export const SHED_BYTES: number = 32 * 1024 * 1024
 
 /** What a waiting message costs in memory beyond its bytes. */
 const EVENT_OVERHEAD = 128
@@ -20,11 +18,14 @@ export function weightOf(event: RuntimeEvent): number {
 
 export class Pressure {
   readonly #runtime: Pick<Port, 'post'>
+  /** Above this backlog, messages without flow control are dropped. Those of paused peers must not count as that. */
+  readonly #shedBytes: number
   #pauseBytes = PAUSE_BYTES
   #state: Backpressure = { isBlocked: false, isPaused: false, isShedding: false }
 
-  constructor(runtime: Pick<Port, 'post'>) {
+  constructor(runtime: Pick<Port, 'post'>, memory: MemoryBudget = AMPLE_BUDGET) {
     this.#runtime = runtime
+    this.#shedBytes = Math.max(2 * PAUSE_BYTES, shareOf(memory, 'receivedBroadcasts'))
   }
 
   /** A leave waits for paused streams, and so from now on for the service to see every acknowledged message. */
@@ -39,7 +40,7 @@ export class Pressure {
   update(backlogBytes: number): void {
     const state = this.#state
     const isPaused = backlogBytes > (state.isPaused ? this.#pauseBytes / 2 : this.#pauseBytes)
-    const isShedding = backlogBytes > SHED_BYTES
+    const isShedding = backlogBytes > this.#shedBytes
     if (isPaused !== state.isPaused || isShedding !== state.isShedding) this.#set({ ...state, isPaused, isShedding })
   }
 

@@ -7,18 +7,19 @@ import { createAdapter } from '../../dist/src/adapters/socket.io.js'
 import { Cluster } from '../../dist/src/index.js'
 
 const installed = createRequire(process.argv[3])
-const seen = { gaps: 0, dropped: 0, received: 0 }
-const cluster = new Cluster(JSON.parse(process.argv[2])).on('warning', () => {})
+const seen = { gaps: 0, overflows: 0, received: 0 }
+const cluster = new Cluster(JSON.parse(process.argv[2]))
+cluster.on('warning', ({ code }) => (seen.overflows += Number(code === 'ROLLCALL_OVERFLOW')))
 const adapter = createAdapter(cluster, installed('socket.io-adapter').ClusterAdapterWithHeartbeat, {
   onGap: () => seen.gaps++,
   onError(error) {
-    if (!error.message.includes('is full')) throw error
-    seen.dropped++
+    throw error
   },
 })
 const http = createServer()
 const io = new (installed('socket.io').Server)(http, { adapter })
 let isSlow = true
+io.on('last', () => (seen.hasCaughtUp = true))
 
 function usedMiB() {
   globalThis.gc()
@@ -47,11 +48,11 @@ const commands = {
     const [before, endAt] = [usedMiB(), performance.now() + 1000 * seconds]
     const text = 'x'.repeat(bytes)
     let emitted = 0
-    while (performance.now() < endAt || seen.dropped === 0) {
+    while (performance.now() < endAt || seen.overflows === 0) {
       for (let count = 0; count < perTurn; count++) io.to('room').emit('moved', { id: emitted++, text })
       await sleep(20)
     }
-    return { emitted, dropped: seen.dropped, heldMiB: usedMiB() - before }
+    return { emitted, budgetMiB: cluster.stats().memory.budgetBytes / 2 ** 20, heldMiB: usedMiB() - before }
   },
 
   speedUp() {
@@ -59,10 +60,8 @@ const commands = {
     return seen.received
   },
 
-  async close() {
-    await io.of('/').adapter.close()
-    await cluster.leave()
-  },
+  /** Emits one more event, which the other server can only get once it has caught up. */
+  emitLast: () => io.serverSideEmit('last'),
 
   seen: () => seen,
 }

@@ -1,13 +1,14 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
-import { Hold, HOLD_BYTES_LIMIT } from '../../src/client/intake/hold.ts'
+import { Hold } from '../../src/client/intake/hold.ts'
 import { Inbox } from '../../src/client/intake/inbox.ts'
 import { STAGE, Work } from '../../src/client/intake/work.ts'
+import { Account } from '../../src/protocol/tools/memory.ts'
 import { FakeSurroundings } from '../cluster/fakes.ts'
 
-it('At its limit in bytes, the hold drops the oldest messages of its longest line', () => {
+it('At half of the account, the hold drops the oldest messages of its longest line', () => {
   const surroundings = new FakeSurroundings()
-  const context = { surroundings, unref: true, post() {} }
+  const context = { surroundings, unref: true, post() {}, memory: { received: new Account(6000) } }
   const hold = new Hold({ ...context, inbox: new Inbox(context), work: new Work(surroundings) })
   const [dropped, delivered] = [[], []]
   let isReady = false
@@ -20,7 +21,7 @@ it('At its limit in bytes, the hold drops the oldest messages of its longest lin
       drop: () => dropped.push(name),
     })
   add('quiet', 'first', 100)
-  for (const name of ['a', 'b', 'c', 'd']) add('flood', name, HOLD_BYTES_LIMIT / 3)
+  for (const name of ['a', 'b', 'c', 'd']) add('flood', name, 1000)
   isReady = true
   hold.release()
   expect({ dropped, delivered }).toEqual({ dropped: ['a', 'b'], delivered: ['first', 'c', 'd'] })

@@ -155,6 +155,14 @@ const OPTIONS: Effects<Exclude<keyof ClusterOptions<unknown>, keyof ProfileSetti
     expect([surroundings.signals.size, (await alone({})).surroundings.signals.size]).toEqual([0, 0])
   },
 
+  async onShutdown() {
+    const states = []
+    const { cluster, surroundings } = await alone({ leaveOn: ['SIGTERM'], onShutdown: () => states.push(cluster.state) })
+    const [heard] = surroundings.signals
+    await heard?.leave(true)
+    expect([...states, cluster.state]).toEqual(['running', 'closed'])
+  },
+
   async onHandlerError() {
     const errors: unknown[] = []
     const { town, a, b } = await pair({ onHandlerError: (error) => errors.push(error) }, {})

@@ -6,6 +6,7 @@ import { Simulation } from '../../sim/index.ts'
 import { SendQueue } from '../../src/layers/direct/send-queue.ts'
 import { encodeData } from '../../src/layers/payload/data.ts'
 import { encodeDirectPayload } from '../../src/layers/payload/message.ts'
+import { Account, AMPLE_BUDGET } from '../../src/protocol/tools/memory.ts'
 import { ordinaryOptions } from '../ordinary.ts'
 import { MIB, range } from './topics/support.ts'
 
@@ -101,7 +102,7 @@ const QUEUES = {
     },
   },
   'the queue of send()': { countedMiB: 80, fill: (rig) => fill(rig, 80, 129, () => rig.a.send('b', rig.item)) },
-  // The state of an open call is far larger than a tiny request, and the service bounds how many it opens.
+  // The state of an open call is far larger than a tiny request, and has an account of its own.
   'the queue of requests': {
     countedMiB: 16,
     items: { large: ITEMS.large },
@@ -120,10 +121,10 @@ const QUEUES = {
   },
   // Filled directly, because half a million open requests would take far more memory than their replies.
   'the queue of waiting replies': {
-    countedMiB: 64,
+    countedMiB: 96,
     size: 1,
     fill(rig) {
-      rig.queue = new SendQueue(() => {})
+      rig.queue = new SendQueue(new Account(AMPLE_BUDGET.bytes), () => {})
       const reply = (number) => {
         const request = { asker: { name: 'b', instance: 'b' }, number, toAll: false }
         return { type: 'reply', name: 'b', request, isFailure: false, data: encodeDirectPayload(rig.item).bytes }

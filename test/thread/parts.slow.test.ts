@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Ring, ringMemory } from '../../src/net/thread/ring.ts'
 import type { RuntimeEvent } from '../../src/runtime/port.ts'
 import { Backlog, COALESCE_EVERY, PEER_EVENTS_LIMIT } from '../../src/thread/backlog.ts'
-import { PAUSE_BYTES, Pressure, SHED_BYTES } from '../../src/thread/pressure.ts'
+import { PAUSE_BYTES, Pressure } from '../../src/thread/pressure.ts'
 import { HEARTBEAT_MS, startWatchdog } from '../../src/thread/watchdog.ts'
 
 describe('The ring', () => {
@@ -87,6 +87,7 @@ describe('For a blocked service', () => {
   })
 
   it('the layers learn when to pause and when to drop', () => {
+    const SHED_BYTES = 32 * 1024 * 1024
     const posted = []
     const pressure = new Pressure({ post: ({ backpressure }) => void posted.push(backpressure) })
     for (const bytes of [PAUSE_BYTES, SHED_BYTES, SHED_BYTES + 1, PAUSE_BYTES, PAUSE_BYTES / 2]) pressure.update(bytes)

@@ -6,11 +6,9 @@
  */
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Memory } from '../memory.ts'
 import { type Inbox, SHARED_TURN } from './inbox.ts'
 import type { Entry, Stage, Work } from './work.ts'
-
-/** The memory of all held messages together. The largest message fits, whatever it holds. */
-export const HOLD_BYTES_LIMIT: number = 128 * 1024 * 1024
 
 /** Long enough for a member to be listed here, or for a service to get ready after start(). */
 export const HOLD_MS = 5000
@@ -23,8 +21,8 @@ export interface Held {
   isReady(): boolean
   /** Called in a turn of the inbox. */
   deliver(): void
-  /** It has waited for too long, there is no room, or the cluster has closed. */
-  drop(): void
+  /** It has waited for too long, the cluster has closed, or there is no room. */
+  drop(isFull: boolean): void
 }
 
 interface Line {
@@ -40,11 +38,12 @@ interface HoldContext {
   readonly unref: boolean
   readonly inbox: Inbox
   readonly work: Work
+  readonly memory: Pick<Memory, 'received'>
 }
 
 export class Hold implements Entry {
   readonly #context: HoldContext
-  /** The messages of one key keep their order. Bound: {@link HOLD_BYTES_LIMIT}. */
+  /** The messages of one key keep their order. Bound: the account of received messages. */
   readonly #lines = new Map<string, Line>()
   #bytes = 0
   #expiry: Timer | undefined
@@ -73,11 +72,11 @@ export class Hold implements Entry {
   add(key: string, item: Held, turn: string = SHARED_TURN): void {
     const line = this.#lines.get(key) ?? this.#open(key, turn)
     line.items.push({ item, since: this.#context.surroundings.now() })
-    line.bytes += item.bytes
-    this.#bytes += item.bytes
+    this.#count(line, item.bytes)
     // From the longest line, so that a flood from a hidden member does not displace the messages of others.
-    while (this.#bytes > HOLD_BYTES_LIMIT)
-      this.#shift([...this.#lines.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))).drop()
+    // The only message stays, however large it is.
+    while (this.#bytes > item.bytes && !this.#context.memory.received.allowsCommon(this.#bytes, 0))
+      this.#shift([...this.#lines.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))).drop(true)
     this.#armExpiry()
   }
 
@@ -104,7 +103,7 @@ export class Hold implements Entry {
 
   /** Drops all that is held. */
   end(): void {
-    for (const line of this.#lines.values()) while (line.items.size > 0) this.#shift(line).drop()
+    for (const line of this.#lines.values()) while (line.items.size > 0) this.#shift(line).drop(false)
   }
 
   #open(key: string, turn: string): Line {
@@ -122,12 +121,17 @@ export class Hold implements Entry {
   #shift(line: Line): Held {
     const { item } = line.items.shift() as { readonly item: Held }
     const { work } = this.#context
-    line.bytes -= item.bytes
-    this.#bytes -= item.bytes
+    this.#count(line, -item.bytes)
     if (line.items.size === 0) this.#lines.delete(line.key)
     if (this.#lines.size > 0) work.onChange?.()
     else this.#onEmpty()
     return item
+  }
+
+  #count(line: Line, bytes: number): void {
+    line.bytes += bytes
+    this.#bytes += bytes
+    this.#context.memory.received.used += bytes
   }
 
   #onEmpty(): void {
@@ -151,7 +155,8 @@ export class Hold implements Entry {
   #expire(): void {
     const oldest = this.#context.surroundings.now() - HOLD_MS
     for (const line of this.#lines.values())
-      while ((line.items.first?.since ?? Infinity) < oldest && readyItemOf(line) === undefined) this.#shift(line).drop()
+      while ((line.items.first?.since ?? Infinity) < oldest && readyItemOf(line) === undefined)
+        this.#shift(line).drop(false)
     this.#expiry = undefined
     // What waited behind a dropped message may be ready.
     this.release()

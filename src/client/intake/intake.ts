@@ -13,6 +13,7 @@ import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Claim } from '../../protocol/types.ts'
 import type { MessageGate, Surroundings } from '../../surroundings.ts'
 import type { Member } from '../member.ts'
+import type { Memory } from '../memory.ts'
 import type { MemberEvent, View } from '../view.ts'
 import { Fences } from './fences.ts'
 import { MESSAGE_BYTES } from './footprint.ts'
@@ -34,6 +35,7 @@ interface IntakeContext<M> {
   readonly view: View<M>
   readonly surroundings: Surroundings
   readonly unref: boolean
+  readonly memory: Memory
   readonly post: (command: InboxCommand) => void
 }
 
@@ -120,7 +122,7 @@ export class Intake<M> {
       stage,
       isReady: () => find() !== undefined,
       deliver: () => this.#deliver(message, find() as Member<M>, receiver, stage),
-      drop: () => receiver.drop?.(message, find() === undefined ? 'hidden' : 'closed'),
+      drop: (isFull: boolean) => receiver.drop?.(message, isFull || find() === undefined ? 'hidden' : 'closed'),
     }
     this.hold.add(sender.instance, held, sender.name)
   }

@@ -1,7 +1,9 @@
+import { budgetText, type MemoryBudget } from '../../protocol/tools/memory.ts'
 import type { Warn } from '../warn.ts'
 
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',
+  full: 'too many wait for a handler of "message"; add one before start()',
   hidden: 'that member is hidden by admit or readMetadata',
   closed: 'the cluster closed before its handler could run; call leave() with a longer timeoutMs',
 } as const
@@ -23,14 +25,20 @@ export class Losses {
     unhandled: 0,
   }
   readonly #warn: (kind: 'rejected' | 'lost' | 'unhandled', about: string, message: string) => void
+  readonly #budget: MemoryBudget
 
-  constructor(warn: Warn) {
+  constructor(warn: Warn, budget: MemoryBudget) {
+    this.#budget = budget
     this.#warn = (kind, about, message) => warn({ kind, about }, 'ROLLCALL_OVERFLOW', message)
   }
 
   onRejected(name: string): void {
     this.stats.rejected++
-    this.#warn('rejected', name, `send() has dropped a message to ${JSON.stringify(name)}: ${FULL}`)
+    this.#warn(
+      'rejected',
+      name,
+      `send() has dropped a message to ${JSON.stringify(name)}: ${FULL}. ${budgetText(this.#budget)}`,
+    )
   }
 
   /** Without a name, it is this member that has ended. */
@@ -51,13 +59,14 @@ export class Losses {
     this.#warn(
       'lost',
       name,
-      `a reply to ${JSON.stringify(name)} was dropped because its queue is full; make fewer requests at a time`,
+      `a reply to ${JSON.stringify(name)} was dropped because its queue is full; make fewer requests at a time. ${budgetText(this.#budget)}`,
     )
   }
 
   onUnhandled(name: string, why: keyof typeof UNHANDLED): void {
     this.stats.unhandled++
-    this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}`)
+    const budget = why === 'full' ? `. ${budgetText(this.#budget)}` : ''
+    this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}${budget}`)
   }
 
   /** A reader of `events()` has fallen behind, which has a warning of its own. */

@@ -1,7 +1,8 @@
 /** The `message` event, for what `send()`, `ask()` and broadcasts carry. It passes through the cluster's `readMessage`. */
 import { messageOf } from '../../errors.ts'
-import { type Decoded, ownBytes } from '../../layers/payload/format.ts'
+import type { Decoded } from '../../layers/payload/format.ts'
 import { decodeDirectPayload } from '../../layers/payload/message.ts'
+import { Packer } from '../../layers/payload/packer.ts'
 import { encodedDirect, NO_REPLY, type Read, type Reading, readingOf } from '../../layers/payload/values.ts'
 import type { Warn } from '../warn.ts'
 import { Emitter } from '../emitter.ts'
@@ -53,6 +54,7 @@ export class Messages<M> {
   /** Its only event is `message`. */
   readonly handlers: Emitter
   readonly #context: MessagesContext<M>
+  readonly #packer = new Packer()
 
   constructor(context: MessagesContext<M>) {
     const { handlerContext, intake } = context
@@ -94,46 +96,53 @@ export class Messages<M> {
     const notice = noticeOf(message)
     onMessage(notice)
     if (this.#hasListener() && !intake.hold.has(KEY)) return this.#emit(notice, bytes, envelope)
-    this.#hold(notice, ownBytes(bytes), envelope)
+    this.#hold(notice, footprintOf(message.data, bytes.length), envelope)
     intake.hold.deliverNext(KEY)
   }
 
-  #hold(notice: MessageNotice<M>, bytes: Uint8Array, envelope: Envelope<M>): void {
+  #hold(notice: MessageNotice<M>, bytes: number, envelope: Envelope<M>): void {
     const { intake, losses } = this.#context
     const { from, how, stage, request } = envelope
     intake.hold.add(KEY, {
-      bytes: footprintOf(notice.message.data, bytes.length) + bytes.length,
+      bytes,
       stage,
       isReady: this.#hasListener,
       deliver: () => {
         if (request?.isSkipped !== true) this.#emit(notice, bytes, envelope)
       },
-      drop: () => {
+      drop: (isFull) => {
         // A broadcast goes to every member, including those that have no use for messages.
         if (how === 'broadcast') return
-        losses.onUnhandled(from.name, this.#hasListener() ? 'closed' : 'no-handler')
+        losses.onUnhandled(from.name, isFull ? 'full' : this.#hasListener() ? 'closed' : 'no-handler')
         request?.fail('no-handler', 'add a "message" handler on that member, before its start()')
       },
     })
   }
 
-  #emit(notice: MessageNotice<M>, bytes: Uint8Array, envelope: Envelope<M>): void {
+  /** `bytes` is the encoded message, or the memory that it holds if that form was not kept. */
+  #emit(notice: MessageNotice<M>, bytes: Uint8Array | number, envelope: Envelope<M>): void {
     const { intake, readers } = this.#context
     const { message } = notice
     const { how, stage, request } = envelope
     const calls = this.handlers.calls('message')
     ReceivedMessage.addRecipients(message, readers.size + calls.length)
     // Readers first: one that a handler opens now must not get the message as well.
-    if (readers.size > 0) {
-      const pack = (): Packed<MessageNotice<M>> => this.#pack(ownBytes(bytes), envelope, message.reply)
-      const packing = { bytes: PACKED_MESSAGE_BYTES + bytes.length, pack }
-      readers.pushMessage(notice, stage, footprintOf(message.data, bytes.length), packing)
-    }
+    if (readers.size > 0) this.#push(notice, bytes, envelope)
     for (const call of calls) {
       // The member may end before it could finish. A synchronous handler goes on, since it may keep a cache fresh.
       if (stage === STAGE.late && how === 'broadcast' && call.isAsync) continue
       void intake.work.run({ consumer: CONSUMER, stage, request, hasCalledLeave: false }, () => call(message))
     }
+  }
+
+  #push(notice: MessageNotice<M>, bytes: Uint8Array | number, envelope: Envelope<M>): void {
+    const { readers } = this.#context
+    const { data, reply } = notice.message
+    if (typeof bytes === 'number') return readers.pushMessage(notice, envelope.stage, bytes)
+    // Only a reader with a long backlog asks for this.
+    const pack = (): Packed<MessageNotice<M>> => this.#pack(this.#packer.store(bytes, Infinity), envelope, reply)
+    const packing = { bytes: PACKED_MESSAGE_BYTES + bytes.length, pack }
+    readers.pushMessage(notice, envelope.stage, footprintOf(data, bytes.length), packing)
   }
 
   #open(bytes: Uint8Array, envelope: Envelope<M>, reply: Reply<unknown>): Message<M> | undefined {

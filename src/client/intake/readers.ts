@@ -1,6 +1,7 @@
 /** The iterators of `events()`. To a leave, the body of a `for await` loop is a handler, and what it has not read is open work. */
 import { unreadWarning, type Warnings } from '../../runtime/warnings.ts'
 import type { Surroundings } from '../../surroundings.ts'
+import type { Memory } from '../memory.ts'
 import type { ClusterEvent } from '../message.ts'
 import { onAbort } from '../signals.ts'
 import { ItemStream, type Packing, type StreamOptions } from '../stream.ts'
@@ -20,6 +21,7 @@ interface ReadersContext<M> {
   readonly warnings: Pick<Warnings, 'warn'>
   readonly losses: Pick<Losses, 'onUnread'>
   readonly work: Work
+  readonly memory: Memory
 }
 
 export class Readers<M, D = unknown> {
@@ -41,14 +43,15 @@ export class Readers<M, D = unknown> {
 
   /** The events from now on, beginning with a join for each peer already there. They end when `signal` is aborted. */
   open(signal: AbortSignal | undefined): ItemStream<ClusterEvent<M, D>> {
-    const { view, surroundings, warnings, losses, work } = this.#context
+    const { view, surroundings, warnings, losses, work, memory } = this.#context
     const offAbort = onAbort(signal, () => reader.end(signal?.reason))
     const reader: Reader<ClusterEvent<M, D>> = new Reader<ClusterEvent<M, D>>(work, {
       beginning: view.peers().map((member) => ({ type: 'join', member })),
       mostUnread: UNREAD_LIMIT,
+      account: memory.received,
       onDrop: (count) => {
         losses.onUnread(count)
-        warnings.warn({ kind: 'unread' }, unreadWarning)
+        warnings.warn({ kind: 'unread' }, () => unreadWarning(memory.budget))
       },
       settled: () => surroundings.handedOver(),
       onEnd: () => {
@@ -66,7 +69,7 @@ export class Readers<M, D = unknown> {
   }
 
   /** `bytes` is the memory that it holds. */
-  pushMessage(event: ClusterEvent<M, D>, stage: Stage, bytes: number, packing: Packing<ClusterEvent<M, D>>): void {
+  pushMessage(event: ClusterEvent<M, D>, stage: Stage, bytes: number, packing?: Packing<ClusterEvent<M, D>>): void {
     this.hasHadMessage = true
     for (const reader of this.#readers) {
       reader.onMessage(stage)

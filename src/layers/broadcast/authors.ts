@@ -4,6 +4,7 @@
  */
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
+import { shareOf } from '../../protocol/tools/memory.ts'
 import type { Claim, Instance, Instant } from '../../protocol/types.ts'
 import type { AuthorClaim, Broadcast } from './codec.ts'
 import { costOf, KEPT_MS } from './kept.ts'
@@ -13,14 +14,11 @@ import type { SharedParts } from './parts.ts'
 /** Claims of recent authors and departed members. Beyond that the least recently used is forgotten. */
 export const AUTHORS_LIMIT = 8192
 
-/** Memory for broadcasts whose author is unknown. */
-export const UNIDENTIFIED_BYTES: number = 16 * 1024 * 1024
-
 export class Authors {
   readonly #parts: SharedParts
   /** Least recently used first. */
   readonly #known = new BoundedMap<Instance, AuthorClaim & { readonly at: Instant }>(AUTHORS_LIMIT)
-  /** In the order in which to ask for them. Bound: {@link UNIDENTIFIED_BYTES}. */
+  /** In the order in which to ask for them. Bound: a share of the memory budget. */
   readonly #held = new Map<Instance, { readonly since: Instant; readonly items: Broadcast[] }>()
   /** Unlisted authors whose broadcasts the client holds for their `join`. Bound: the known ones. */
   readonly #joining = new Set<Instance>()
@@ -126,7 +124,8 @@ export class Authors {
   }
 
   #hold(item: Broadcast, now: Instant): void {
-    if (this.#heldBytes + costOf(item) > UNIDENTIFIED_BYTES) return this.#parts.losses.add('unidentified', 1)
+    if (this.#heldBytes + costOf(item) > shareOf(this.#parts.memory, 'waitingBroadcasts'))
+      return this.#parts.losses.add('unidentified', 1)
     const held = this.#held.get(item.instance) ?? { since: now, items: [] }
     held.items.push(item)
     this.#held.set(item.instance, held)

@@ -5,17 +5,18 @@ import { SHARED_TURN } from '../../client/intake/inbox.ts'
 import { type Entry, STAGE, type Stage, StageCounts } from '../../client/intake/work.ts'
 import type { Member } from '../../client/member.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
+import { shareOf } from '../../protocol/tools/memory.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Delivery } from './commands.ts'
 import { costOf } from './kept.ts'
 
-/** Memory for broadcasts that wait for slow handlers. Any more are dropped. */
-export const UNHANDLED_BYTES: number = 32 * 1024 * 1024
-
 /** Authors that have ended in place of their join. They matter only while their broadcasts are held. */
 const ENDED_LIMIT = 256
 
-export interface DeliveryParts<M> extends Pick<ClientContext<M, unknown>, 'intake' | 'lifecycle' | 'losses'> {
+export interface DeliveryParts<M> extends Pick<
+  ClientContext<M, unknown>,
+  'intake' | 'lifecycle' | 'losses' | 'memory'
+> {
   /** Runs the service's handlers within the call. */
   readonly deliver: (delivery: Delivery, from: Member<M>, stage: Stage) => void
   readonly onOverflow: () => void
@@ -29,7 +30,7 @@ interface Queued<M> {
 
 export class Deliveries<M> implements Entry {
   readonly #parts: DeliveryParts<M>
-  /** Requests go first, because their callers wait. Bound of both: {@link UNHANDLED_BYTES}. */
+  /** Requests go first, because their callers wait. Bound of both: a share of the memory budget. */
   readonly #requests = new Queue<Queued<M>>()
   readonly #broadcasts = new Queue<Queued<M>>()
   readonly #stages = new StageCounts()
@@ -91,7 +92,8 @@ export class Deliveries<M> implements Entry {
 
   #enqueue(queued: Queued<M>): void {
     const { delivery, stage } = queued
-    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#parts.onOverflow()
+    const { memory, onOverflow } = this.#parts
+    if (this.#bytes + costOf(delivery) > shareOf(memory.budget, 'receivedBroadcasts')) return onOverflow()
     const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
     queue.push(queued)
     this.#bytes += costOf(delivery)

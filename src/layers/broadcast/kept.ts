@@ -11,9 +11,6 @@ import type { Broadcast } from './codec.ts'
 /** Milliseconds for which a broadcast is kept: longer than a member can be cut off and still hear it. */
 export const KEPT_MS: number = LONG_PARTITION_MS
 
-/** Beyond this the author that takes most room loses its oldest, so nobody can push out the broadcasts of others. */
-export const KEPT_BYTES: number = 32 * 1024 * 1024
-
 /** What a held broadcast costs in memory beyond its data. */
 const OVERHEAD_BYTES = 448
 
@@ -54,15 +51,18 @@ export interface Log {
 }
 
 export class KeptBroadcasts {
-  /** Bound: {@link KEPT_BYTES}. */
+  /** Bound: `#limitBytes`. */
   readonly #logs = new Map<Instance, Log>()
   /** Its keys in order. */
   readonly #instances: Instance[] = []
   readonly #onEvicted: (count: number) => void
+  /** Beyond this the author that takes most room loses its oldest, so nobody can push out the broadcasts of others. */
+  readonly #limitBytes: number
   #size = 0
   #bytes = 0
 
-  constructor(onEvicted: (count: number) => void) {
+  constructor(limitBytes: number, onEvicted: (count: number) => void) {
+    this.#limitBytes = limitBytes
     this.#onEvicted = onEvicted
   }
 
@@ -101,7 +101,7 @@ export class KeptBroadcasts {
     log.bytes += costOf(kept.said)
     this.#bytes += costOf(kept.said)
     this.#size++
-    while (this.#bytes > KEPT_BYTES) this.#evict()
+    while (this.#bytes > this.#limitBytes) this.#evict()
   }
 
   /** All that is kept may be `jumpMs` older than it seems. Before `until`, it repairs only peers that are owed it either way. */

@@ -1,4 +1,5 @@
 import { RollcallError } from '../../errors.ts'
+import { budgetText, type MemoryBudget } from '../../protocol/tools/memory.ts'
 import type { Loss } from './commands.ts'
 import { TAKEN_PER_SECOND } from './speakers.ts'
 
@@ -16,10 +17,11 @@ const LOSSES: Readonly<Record<Loss, string>> = {
   evicted: `discarded early for lack of room, so a member that is cut off may miss them: ${REMEDY}`,
 }
 
-export function lossWarning(loss: Loss, count: number): RollcallError {
+export function lossWarning(loss: Loss, count: number, budget: MemoryBudget): RollcallError {
+  const isFull = loss === 'overflow' || loss === 'unhandled' || loss === 'evicted'
   return new RollcallError(
     'ROLLCALL_LIMIT',
-    `${count === 1 ? 'a broadcast was' : `${count} broadcasts were`} ${LOSSES[loss]}`,
+    `${count === 1 ? 'a broadcast was' : `${count} broadcasts were`} ${LOSSES[loss]}${isFull ? `. ${budgetText(budget)}` : ''}`,
   )
 }
 

@@ -1,11 +1,14 @@
 /** The one-way messages of a member to itself, from `send()` until their handler is due. */
 import type { ClientContext } from '../../client/client.ts'
 import type { Entry, Stage } from '../../client/intake/work.ts'
-import { peerQueueLimit } from '../streams/limits.ts'
+import { PEER_QUEUE_RESERVE } from '../streams/limits.ts'
 import type { Arrivals } from './arrivals.ts'
 import type { DirectCommand, Sender } from './commands.ts'
 import { frameCost } from './frames.ts'
 import type { LocalRequests } from './local-requests.ts'
+
+/** What a message holds beyond the cost of its frame: its timer, and its entries here and in the inbox. */
+const RECORD_BYTES = 768
 
 interface LocalSend extends Entry {
   readonly stage: Stage
@@ -21,6 +24,7 @@ export class LocalSends<M> {
   #lastId = 0
   /** Also of those that wait in the inbox. */
   #bytes = 0
+  #count = 0
 
   /** Sharing `turns` with the requests keeps both in one order. */
   constructor(parts: ClientContext<M, DirectCommand>, turns: LocalRequests, arrivals: Arrivals<M>) {
@@ -33,14 +37,13 @@ export class LocalSends<M> {
   add(data: Uint8Array): boolean {
     const { intake, losses, view } = this.#parts
     const { name } = view.self
-    const bytes = this.#bytes + frameCost({ type: 'send', data })
-    if (bytes > peerQueueLimit(bytes, true)) return false
+    if (!this.#hasRoomFor(data)) return false
     const id = --this.#lastId
     const end = (): void => {
       if (this.#take(id) !== undefined) losses.onUnhandled(name, 'closed')
     }
     const send: LocalSend = { stage: intake.fences.stageOf(name), data, end }
-    this.#bytes = bytes
+    this.#charge(data, 1)
     this.#waiting.set(id, send)
     this.#turns.add(id)
     losses.stats.sent++
@@ -52,9 +55,24 @@ export class LocalSends<M> {
   arrive(id: number, from: Sender): void {
     const send = this.#take(id)
     if (send === undefined) return
-    const cost = frameCost({ type: 'send', data: send.data })
-    this.#arrivals.addLocalSend(from, send.data, send.stage, () => (this.#bytes -= cost))
+    this.#arrivals.addLocalSend(from, send.data, send.stage, () => this.#charge(send.data, -1))
     this.#parts.intake.work.delete(send)
+  }
+
+  #hasRoomFor(data: Uint8Array): boolean {
+    const { sending, calls } = this.#parts.memory
+    const cost = frameCost({ type: 'send', data })
+    if (this.#bytes + cost <= PEER_QUEUE_RESERVE) return true
+    return sending.allows(this.#bytes + cost, cost) && calls.allows((this.#count + 1) * RECORD_BYTES, RECORD_BYTES)
+  }
+
+  #charge(data: Uint8Array, sign: 1 | -1): void {
+    const { sending, calls } = this.#parts.memory
+    const bytes = sign * frameCost({ type: 'send', data })
+    this.#bytes += bytes
+    this.#count += sign
+    sending.used += bytes
+    calls.used += sign * RECORD_BYTES
   }
 
   #take(id: number): LocalSend | undefined {

@@ -28,5 +28,8 @@ export const HOLD_BYTES: number = 128 * 1024
 /** The same for the memory that the pending calls of a handler without `concurrency` hold, until three quarters are left. */
 export const PENDING_BYTES: number = 16 * 1024 * 1024
 
+/** They may hold this much even when those of other handlers have used up the budget. */
+export const LEAST_PENDING_BYTES: number = 1024 * 1024
+
 /** How often that request is repeated while the handler makes progress. It expires after {@link STALL_TIMEOUT_MS}. */
 export const HOLD_REFRESH_MS = 1000

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { Work } from '../../../src/client/intake/work.ts'
-import { Deliveries, UNHANDLED_BYTES } from '../../../src/layers/broadcast/deliveries.ts'
+import { Deliveries } from '../../../src/layers/broadcast/deliveries.ts'
 import { costOf } from '../../../src/layers/broadcast/kept.ts'
 
 it('bounds and reports the broadcasts that wait for slow handlers, and lets requests overtake them', () => {
@@ -14,11 +14,12 @@ it('bounds and reports the broadcasts that wait for slow handlers, and lets requ
       work: new Work({ now: () => 0 }),
     },
     lifecycle: {},
+    memory: { budget: { bytes: 48 * 2 ** 20 } },
     deliver: ({ how }) => handled.push(how),
     onOverflow: () => overflows++,
   })
   const broadcast = { from: { name: 'a' }, how: 'broadcast', data: new Uint8Array(900) }
-  const room = Math.floor(UNHANDLED_BYTES / costOf(broadcast))
+  const room = Math.floor((6 * 2 ** 20) / costOf(broadcast))
   for (let count = 1; count < room; count++) deliveries.add(broadcast)
   deliveries.add({ ...broadcast, how: 'ask' })
   deliveries.add(broadcast)

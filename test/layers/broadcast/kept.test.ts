@@ -1,9 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { costOf, type Kept, KEPT_BYTES, KEPT_MS, KeptBroadcasts } from '../../../src/layers/broadcast/kept.ts'
+import { costOf, type Kept, KEPT_MS, KeptBroadcasts } from '../../../src/layers/broadcast/kept.ts'
 import { isWithin } from '../../../src/layers/broadcast/speakers.ts'
 import type { Instance } from '../../../src/protocol/types.ts'
 import { at } from '../../protocol/support.ts'
+
+const KEPT_BYTES = 1024 * 1024
 
 function kept(name: string, number: number, bornMs = 0): Kept {
   return { said: { name, instance: name as Instance, number, asks: false, data: new Uint8Array(0) }, bornAt: at(bornMs), toldFrom: at(bornMs), targets: [] }
@@ -17,7 +19,7 @@ function missing(all: KeptBroadcasts, heard: Readonly<Record<string, readonly nu
 
 describe('The broadcasts that are kept', () => {
   it('are given to who has missed them, one of each life in turn', () => {
-    const all = new KeptBroadcasts(() => {})
+    const all = new KeptBroadcasts(KEPT_BYTES, () => {})
     for (const one of [kept('a', 1), kept('a', 3), kept('a', 2), kept('b', 7), kept('a', 4)]) all.add(one)
     expect(missing(all)).toEqual(['a1', 'b7', 'a2', 'a3', 'a4'])
     expect(missing(all, { a: [2, 3], b: [1, 7] })).toEqual(['a1', 'a4'])
@@ -27,7 +29,7 @@ describe('The broadcasts that are kept', () => {
     const numbers = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 40 })
     const ends = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength: 12 }).map((drawn) => drawn.sort((one, other) => one - other).slice(0, 2 * (drawn.length >> 1)))
     fc.assert(fc.property(numbers, ends, (said, ranges) => {
-      const all = new KeptBroadcasts(() => {})
+      const all = new KeptBroadcasts(KEPT_BYTES, () => {})
       for (const number of said) all.add(kept('a', number, number % 7))
       const wanted = said.filter((number) => !isWithin(number, ranges)).sort((one, other) => one - other)
       expect(missing(all, { a: ranges })).toEqual(wanted.map((number) => `a${number}`))
@@ -35,7 +37,7 @@ describe('The broadcasts that are kept', () => {
   })
 
   it('are forgotten by age, also those heard late, and the first of who says most where there is no room', () => {
-    const all = new KeptBroadcasts(() => {})
+    const all = new KeptBroadcasts(KEPT_BYTES, () => {})
     for (const one of [kept('a', 1, 5), kept('b', 1, 9), kept('a', 2, 3)]) all.add(one)
     all.dropOutdated(at(KEPT_MS + 4))
     expect(missing(all)).toEqual(['a1', 'b1'])

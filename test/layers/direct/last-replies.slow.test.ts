@@ -15,7 +15,8 @@ async function start(members: number, options = {}): Promise<void> {
 /** Returns the requests that the worker has received by then, and how each call has ended so far. */
 async function ask(caller: string, count: number, timeoutMs = 60_000) {
   const [requests, outcomes] = [[], []]
-  sim.cluster('m0').on('message', (request) => request.from.name === caller && requests.push(request))
+  const handler = (request) => request.from.name === caller && requests.push(request)
+  sim.cluster('m0').on('message', handler)
   for (const index of range(count)) {
     const call = sim.cluster(caller).ask('m0', index, { timeoutMs })
     void call.then(
@@ -25,6 +26,8 @@ async function ask(caller: string, count: number, timeoutMs = 60_000) {
   }
   await sim.runUntil(() => requests.length === count, { withinMs: 1000 })
   await sim.run(37)
+  // With a handler, a drain would come before the leave that is under test.
+  sim.cluster('m0').off('message', handler)
   return { requests, outcomes }
 }
 
@@ -92,7 +95,7 @@ describe.each([...sample(KEYS), ['with threads', { thread: true }]])(
 
     it('reach askAll()', async () => {
       await start(3, options)
-      const worker = sim.cluster('m0').on('message', (request) => {
+      const worker = sim.cluster('m0').once('message', (request) => {
         sim.pause('m1', 433)
         void replyAndLeave([request], 200_000)
       })

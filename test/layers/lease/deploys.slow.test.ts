@@ -97,7 +97,7 @@ describe('A busy member', () => {
 
 describe.each(MODES)('A late handler, %s,', (_title, options) => {
   it.each([
-    ['gets a term that nobody has seen, once', () => {}, 1],
+    ['gets the current term, and so does a second one', () => {}, 2],
     ['does not get one whose token was read', (lease) => lease.token, 0],
   ])('%s', async (_what, before, calls) => {
     await using world = new LeaseWorld({ campaigns: false, options: () => options })

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { Channel, costOf } from '../../../src/layers/streams/channel.ts'
+import { Channel, ChannelsAccount, costOf } from '../../../src/layers/streams/channel.ts'
 import { CreditPool } from '../../../src/layers/streams/credit.ts'
 import { Inbox } from '../../../src/client/intake/inbox.ts'
-import { BURST_ENTRIES_LIMIT, PAYLOAD_LIMIT, TOTAL_QUEUE_LIMIT } from '../../../src/layers/streams/limits.ts'
+import { PAYLOAD_LIMIT } from '../../../src/layers/streams/limits.ts'
 import { realSurroundings } from '../../../src/net/surroundings.ts'
 import { FakeSurroundings } from '../../cluster/fakes.ts'
 
@@ -84,7 +84,7 @@ it.each([
 
 describe('A channel', () => {
   const large = new Uint8Array(PAYLOAD_LIMIT)
-  const open = () => new Channel(0, {}, { enqueue: () => true })
+  const open = () => new Channel(0, {}, { enqueue: () => true }, new ChannelsAccount(256 * 2 ** 20))
 
   it('counts a message to many peers once', () => {
     const channel = open()
@@ -92,22 +92,24 @@ describe('A channel', () => {
     expect(channel.totalBytes).toBe(costOf(large))
   })
 
-  it('ends a burst once the queues of all peers have too many entries', () => {
-    const channel = open()
-    const fill = () =>
-      Array.from({ length: 20 }, () => channel.write('one', large.subarray(), 0)).filter(Boolean).length
-    const [names, tiny] = [Array.from({ length: 100 }, (_, peer) => `m${peer}`), new Uint8Array(1)]
-    for (let entries = 0; entries < BURST_ENTRIES_LIMIT; entries++) channel.write(names[entries % 100], tiny, 0)
-    expect(fill()).toBe(15)
+  it('counts each further recipient as a pointer, and frees all that it has counted', () => {
+    const written = []
+    const account = new ChannelsAccount(2 ** 20)
+    const channel = new Channel(0, {}, { enqueue: (name, message) => written.push([name, message]) > 0 }, account)
+    const tiny = new Uint8Array(1)
+    for (let peer = 0; peer < 100; peer++) channel.write(`m${peer}`, tiny, 0)
+    expect(account.used).toBe(costOf(tiny) + 99 * 12)
+    for (const [name, message] of written) channel.release(name, [message])
+    expect(account.used).toBe(0)
   })
 
-  it('bounds each peer and the total, and keeps a reserve for healthy peers', () => {
+  it('gives each peer a third of what is free, and keeps a reserve for healthy peers', () => {
     const channel = open()
     const fill = (name) =>
       Array.from({ length: 90 }, () => channel.write(name, large.subarray(), 0)).filter(Boolean).length
-    expect(Array.from({ length: 6 }, (_, peer) => fill(`slow${peer}`))).toEqual([79, 15, 15, 15, 3, 0])
-    while (channel.write('slow5', large.subarray(0, 1000), 0));
-    expect(channel.totalBytes).toBeLessThanOrEqual(TOTAL_QUEUE_LIMIT)
+    expect(Array.from({ length: 6 }, (_, peer) => fill(`slow${peer}`))).toEqual([85, 56, 38, 25, 17, 11])
+    for (let peer = 6; peer < 30; peer++) while (channel.write(`slow${peer}`, large.subarray(0, 10_000), 0));
+    expect(channel.write('healthy', large.subarray(0, 100_000), 0)).toBe(false)
     expect(channel.write('healthy', large.subarray(0, 5000), 0)).toBe(true)
   })
 })

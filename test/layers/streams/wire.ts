@@ -5,6 +5,7 @@
  */
 import { CHANNELS } from '../../../src/layers/streams/channel.ts'
 import { STREAMS } from '../../../src/layers/streams/layer.ts'
+import { AMPLE_BUDGET } from '../../../src/protocol/tools/memory.ts'
 import { BASE_FEATURES } from '../../../src/protocol/layer.ts'
 import { sameAddress } from '../../../src/protocol/types.ts'
 import { claim, read, tables } from '../../protocol/support.ts'
@@ -37,7 +38,10 @@ class End {
     const emit = (event) => event.type === 'checkpoint' && this.#checkpoints.push({ ...event, since: wire.now })
     const bridges = { to: () => [], onRelayed() {} }
     const detector = { onDelivered() {} }
-    this.streams = STREAMS.create({ ...this.#tables, bridges, detector, emit, use() {} }, wire.now)
+    this.streams = STREAMS.create(
+      { ...this.#tables, bridges, detector, emit, use() {}, memory: AMPLE_BUDGET },
+      wire.now,
+    )
     const numberOf = (data) => Buffer.from(data).readUInt32BE()
     this.#channel = this.streams.open(CHANNELS.messaging, {
       onMessage: (_from, data) => this.received.push(numberOf(data)),

@@ -169,15 +169,19 @@ it("local delivers a copy of this member's own messages, after publish() has ret
 })
 
 it.each([
-  [5000, [expect.stringMatching(/^m1: 2000 calls of a handler .* concurrency/)]],
-  [100, []],
-])('Without options, 2,000 handlers that take %i ms cause a warning only if they pile up', async (ms, warnings) => {
-  await using world = await started()
-  world.topicOf('m1').subscribe(() => world.sleep(ms))
-  for (const number of range(2000)) void world.topicOf('m0').publish(number)
-  await world.sim.run(6000)
-  expect(world.warnings).toEqual(warnings)
-})
+  [5000, 20_000, [expect.stringMatching(/^m1: \d+ calls of a handler .* concurrency/)]],
+  [5000, 10, []],
+  [1, 20_000, []],
+])(
+  'Without options, handlers that take %i ms for %i bytes cause a warning only if they pile up',
+  async (ms, bytes, warnings) => {
+    await using world = await started()
+    world.topicOf('m1').subscribe(() => world.sleep(ms))
+    for (const _ of range(2000)) void world.topicOf('m0').publish(new Uint8Array(bytes))
+    await world.sim.run(6000)
+    expect(world.warnings).toEqual(warnings)
+  },
+)
 
 it.each([undefined, { concurrency: 1 }])(
   'A query builder that a handler returns runs once, with the options %j',

@@ -1,0 +1,116 @@
+// `member.mjs SCENE ARGUMENT`: plays one role of small-process.release.test.ts, and sends the result to its parent.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Cluster } from '../../../dist/src/index.js'
+
+const [scene, argument] = process.argv.slice(2)
+const { containerMiB, options, ...input } = JSON.parse(argument)
+if (containerMiB !== undefined) process.constrainedMemory = () => containerMiB * 2 ** 20
+process.on('disconnect', () => process.exit())
+
+const overflows = []
+const range = (count) => [...Array(count).keys()]
+const never = () => new Promise(() => {})
+
+function memberOf(more) {
+  // A slow peer must stay listed, also on a busy machine.
+  const cluster = new Cluster({ host: '127.0.0.1', port: 0, suspicionFactor: 50, ...options, ...more })
+  return cluster.on('warning', ({ code, message }) => code === 'ROLLCALL_OVERFLOW' && overflows.push(message))
+}
+
+async function join(names) {
+  const cluster = memberOf()
+  await cluster.start({ required: true })
+  for (const name of names) await cluster.waitFor(name, { timeoutMs: 60_000 })
+  // The first publish asks the peers for their subscriptions.
+  await cluster.topic('none').publish(0)
+  await sleep(500)
+  return cluster
+}
+
+const countAt = (cluster, name) => cluster.call(name, 'count', null, { timeoutMs: 200_000 })
+
+const SCENES = {
+  /** Members whose handlers block for `workMs`. Each subscribes to the topic of its name. */
+  async peers({ names, workMs }) {
+    const cell = new Int32Array(new SharedArrayBuffer(4))
+    let [address, count] = [undefined, 0]
+    const take = () => void (count++, Atomics.wait(cell, 0, 0, workMs))
+    for (const name of names) {
+      const cluster = memberOf({ name, seeds: address ?? [] })
+      cluster.on('message', take).topic(name).subscribe(take)
+      cluster.handle('count', () => count)
+      cluster.handle('hang', never)
+      await cluster.start()
+      address ??= cluster.self.address
+    }
+    return { address }
+  },
+
+  /** Sends and publishes without waiting. `everything` fills each other queue too. */
+  async flood({ names, count, bytes, everything }) {
+    const cluster = await join(names)
+    const text = 'x'.repeat(bytes)
+    const refusals = new Set()
+    const note = ({ code, mayHaveRun }) => code === 'ROLLCALL_OVERFLOW' && refusals.add(`${mayHaveRun}`)
+    if (everything) {
+      for (const name of names) cluster.topic(name).subscribe(never, { concurrency: 1, local: true })
+      cluster.events()
+    }
+    for (const id of range(count)) {
+      const name = names[id % names.length]
+      cluster.send(name, { id, text })
+      void cluster.topic(name).publish({ id, text })
+      if (everything) {
+        cluster.send(cluster.self.name, { id, text })
+        if (id % 4 === 0) void cluster.broadcast({ id, text })
+        if (id % 7 === 0) cluster.call(name, 'hang', { id, text }, { timeoutMs: 300_000 }).catch(note)
+      }
+      if (id % 500 === 0) await sleep(10)
+    }
+    return { refusals: [...refusals] }
+  },
+
+  /** Publishes all in one loop, and sends what fits. */
+  async burst({ names: [name], publishes, sends, bytes }) {
+    const cluster = await join([name])
+    for (const _ of range(publishes)) void cluster.topic(name).publish(new Uint8Array(bytes))
+    const accepted = range(sends).filter(() => cluster.send(name, new Uint8Array(bytes))).length
+    return { accepted, received: await countAt(cluster, name) }
+  },
+
+  /** The manual's remedy: await each publish(), and repeat a send() that returns false. */
+  async paced({ names: [name], count }) {
+    const cluster = await join([name])
+    const body = new Uint8Array(1_000_000)
+    for (const _ of range(count)) while (!cluster.send(name, body)) await sleep(10)
+    for (const _ of range(count)) await cluster.topic(name).publish(body)
+    return { received: await countAt(cluster, name) }
+  },
+
+  /** Has no `message` handler, and its handlers of `stuck` topics never settle. */
+  async receiver() {
+    const cluster = memberOf({ name: 'receiver' })
+    for (const index of range(4)) cluster.topic(`stuck-${index}`).subscribe(() => sleep(1000), { concurrency: 1 })
+    cluster.handle('report', () => report({}))
+    await cluster.start()
+    return { address: cluster.self.address }
+  },
+
+  /** Overwhelms the receiver with rows, which are far larger once they are decoded. */
+  async feeder({ how, count }) {
+    const cluster = await join(['receiver'])
+    const rows = range(1000).map((row) => ({ row, tags: [row] }))
+    for (const id of range(count)) {
+      if (how === 'send') cluster.send('receiver', rows)
+      else void cluster.topic(`stuck-${id % 4}`).publish(rows)
+      while (cluster.stats().streams.queuedBytes > 2 ** 21) await sleep(1)
+    }
+    return { receiver: await cluster.call('receiver', 'report', null, { timeoutMs: 200_000 }) }
+  },
+}
+
+function report(result) {
+  return { ...result, overflows, peakMiB: process.resourceUsage().maxRSS >> 10 }
+}
+
+process.send(report(await SCENES[scene](input)))
