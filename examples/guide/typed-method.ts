@@ -13,7 +13,7 @@ const reserve = cluster.method<{ count: number }, { left: number }>('reserve', {
 
 let seats = 3
 reserve.handle(({ count }) => {
-  if (count > seats) throw Object.assign(new Error('too few seats are left'), { code: 'SOLD_OUT' })
+  if (count > seats) throw Object.assign(new Error('too few seats are left'), { code: 'SOLD_OUT', expose: true })
   seats -= count
   return { left: seats }
 })
