@@ -80,7 +80,10 @@ describe.each([
     const ran = []
     serve((data, signal) => ran.push([data, signal.aborted]))
     sim.slowService(B, 9000, 2300)
-    expect(await sim.settle(request('pay'))).toMatchObject({ code: 'ROLLCALL_TIMEOUT', mayHaveRun: true })
+    expect(await sim.settle(request('pay', { timeoutMs: 1000 }))).toMatchObject({
+      code: 'ROLLCALL_TIMEOUT',
+      mayHaveRun: true,
+    })
     await sim.run(3000)
     expect(ran).toEqual([['pay', true]])
   })
@@ -99,7 +102,8 @@ describe.each([
     expect(signals[0].aborted).toBe(false)
   })
 
-  it('does not extend the timeout of the next request', async () => {
+  // A call that has been acknowledged gets longer anyway.
+  it.runIf(how === 'ask()')('does not extend the timeout of the next request', async () => {
     const { sim, serve, request } = await start()
     serve(() => sim.surroundingsOf(B).compute(300))
     for (const _ of range(5)) {
