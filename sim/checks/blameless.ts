@@ -27,11 +27,11 @@ export function blamelessChecker(): Checker {
 
 type VerdictChange = Extract<Transition, { kind: 'verdict' }>
 
-/** The member, if it is removed while it runs, did not say that it leaves, and could be reached as well as the observer. */
+/** The member, if it is removed while it runs or drains, did not say that it has left, and could be reached as well as the observer. */
 export function removedAlive(transition: Transition, world: CheckedWorld): { readonly transition: VerdictChange; readonly member: WatchedLife } | undefined {
   if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left') return undefined
   if ((transition.before !== 'alive' && transition.before !== 'suspect') || transition.about === undefined) return undefined
   const member = world.lifeOf(transition.about)
   if (member?.reachable !== true || !transition.life.reachable) return undefined
-  return member.running && member.cluster.self.instance === transition.about ? { transition, member } : undefined
+  return (member.running || member.draining) && member.cluster.self.instance === transition.about ? { transition, member } : undefined
 }

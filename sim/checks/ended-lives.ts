@@ -6,7 +6,7 @@
  * broken, and as often as local health allows where something else went wrong. The observer's stalls extend the limit by
  * twice their length.
  *
- * A leaving observer no longer probes, so the rule bounds its leave instead: it must stop waiting for the dead member.
+ * After its drain a leaving observer no longer probes, so the rule bounds its leave instead: it must stop waiting for the dead member.
  */
 import type { CheckedWorld, Checker, WatchedEntry, WatchedLife } from './checker.ts'
 import { isDisturbed, stalledMs } from './excuses.ts'
@@ -55,8 +55,8 @@ export function endedLivesChecker(): Checker {
   }
 }
 
-function hasEnded({ running, cluster }: WatchedLife): boolean {
-  return !running && cluster.state !== 'leaving'
+function hasEnded({ running, leaving }: WatchedLife): boolean {
+  return !running && !leaving
 }
 
 /** How long the observer may take to remove a silent member by its own probes. */
@@ -65,8 +65,8 @@ export function extendedLimitMs(observer: WatchedLife, world: CheckedWorld, sinc
   return limitMs(observer, stretch) + SLACK * stalledMs(world, observer, sinceMs)
 }
 
-function limitMs({ settings, peak, cluster }: WatchedLife, stretch: number): number {
+function limitMs({ settings, peak, leaving, draining }: WatchedLife, stretch: number): number {
   // A leave waits for a silent peer as long as an unconfirmed suspicion lasts, even in a pair.
-  const members = cluster.state === 'leaving' ? Math.max(3, peak) : peak
+  const members = leaving && !draining ? Math.max(3, peak) : peak
   return SLACK * ((2 * members - 1) * settings.probeIntervalMs * stretch + longestSuspicionMs(settings, members))
 }

@@ -20,7 +20,7 @@ export function healChecker(): Checker {
     name: 'heal',
     sent(life, { kind, to, datagram }) {
       if (life.failed === 0) rounds.delete(life)
-      if (kind !== 'ping' || life.failed === 0 || life.cluster.state === 'leaving') return undefined
+      if (kind !== 'ping' || life.failed === 0 || (life.leaving && !life.draining)) return undefined
       // An address that nobody has any more belonged to a gone member. One that has passed to another name shows only in the ping.
       if (to === undefined || isGone(life, to.name) || isGone(life, wiretap.pingTargetIn(life, datagram))) due = 0
       else if (life.now() - (rounds.get(life) ?? -Infinity) >= life.settings.probeIntervalMs) {

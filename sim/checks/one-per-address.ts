@@ -13,7 +13,7 @@ export function onePerAddressChecker(): Checker {
   const advertise = (life: WatchedLife, key: string): void => {
     const known = advertisers.get(key) ?? new Set()
     if (known.has(life)) return
-    const ended = [...known].filter(({ running, cluster }) => !running && cluster.state !== 'leaving')
+    const ended = [...known].filter(({ running, leaving }) => !running && !leaving)
     predecessors.set(life, new Set([...(predecessors.get(life) ?? []), ...ended]))
     advertisers.set(key, known.add(life))
   }

@@ -47,7 +47,7 @@ export function turnChecker(): Checker {
       return undefined
     },
     sent(life, { kind, to }, world) {
-      if (kind !== 'ping' || life.cluster.state === 'leaving') return undefined
+      if (kind !== 'ping' || (life.leaving && !life.draining)) return undefined
       const own = turnsOf(life)
       const stretch = life.localHealth + 1
       const ownMs = life.now()
@@ -71,7 +71,7 @@ function passedOver(life: WatchedLife, { asked, intervals }: Turns, world: Check
   const promised = (peak < RING_FROM ? 1 : 2) * (2 * peak - 1)
   for (const [instance, since] of asked) {
     const member = world.lifeOf(instance)
-    if (member?.running !== true || member.cluster.self.instance !== instance) asked.set(instance, intervals)
+    if (member === undefined || !(member.running || member.draining) || member.cluster.self.instance !== instance) asked.set(instance, intervals)
     else if (!member.reachable || !isFound(world, life, member)) {
       // While its address is wrong, nobody can tell whom a ping was for: its turns count from when it is right.
       asked.set(instance, intervals)

@@ -3,7 +3,7 @@ import type { CheckedWorld, Checker, WatchedLife } from '../checker.ts'
 import { BYTES_PER_MS } from '../progress/deadline.ts'
 import { reachBetween, readyMs } from '../progress/reach.ts'
 import { describeMessage, type TrackedMessage } from './events.ts'
-import { lists, type Route, Routes } from './routes.ts'
+import { hasLeft, lists, type Route, Routes } from './routes.ts'
 import { Volume } from './volume.ts'
 
 /** A scenario's leave has the default timeout, and flushes for this much of it. */
@@ -19,7 +19,7 @@ const ROUND_TRIP_MS = 200
 interface Replies {
   /** Those that have not arrived, each with why its call failed, if it has. */
   readonly owed: Map<TrackedMessage, string | undefined>
-  /** The last times at which the responder was seen running, and seen leaving. */
+  /** The last times at which the responder was seen running or draining, and seen leaving. */
   runningMs: number
   openMs: number
   /** Since when the two have had good direct links; infinite while they have none. */
@@ -34,7 +34,7 @@ export function lastRepliesChecker(): Checker {
 
   const onReply = (responder: WatchedLife, message: TrackedMessage, world: CheckedWorld): void => {
     const caller = world.lifeOf(message.from.instance)
-    if (caller === undefined || !responder.running || !lists(responder, caller) || !lists(caller, responder)) return
+    if (caller === undefined || !serves(responder) || !lists(responder, caller) || !lists(caller, responder)) return
     if (caller.readsMessages || caller.hides || responder.hides) return
     volume.add(responder, message)
     const route = routes.open(responder, caller)
@@ -45,9 +45,9 @@ export function lastRepliesChecker(): Checker {
 
   const judge = (route: Route & Replies, world: CheckedWorld): string | undefined => {
     const { from: responder, to: caller, owed } = route
-    if (responder.running) return void (route.runningMs = world.nowMs)
+    if (serves(responder)) return void (route.runningMs = world.nowMs)
     const untilMs = route.runningMs + Math.min(FLUSH_MS, SILENT_INTERVALS * responder.settings.probeIntervalMs)
-    if (responder.cluster.state === 'leaving') route.openMs = world.nowMs
+    if (responder.leaving) route.openMs = world.nowMs
     if (world.nowMs <= untilMs)
       route.linkedMs = areLinked(route, world) ? Math.min(route.linkedMs, world.nowMs) : Infinity
     const failed = [...owed].find(([, reason]) => reason !== undefined)
@@ -107,7 +107,6 @@ function areLinked({ from, to }: Route, world: CheckedWorld): boolean {
   return world.paths.quality(from.host, to.host) === 'good' && world.paths.quality(to.host, from.host) === 'good'
 }
 
-/** Whether it has completed a graceful leave, without a crash or an exit on the way. */
-function hasLeft({ name, cluster, entries }: WatchedLife): boolean {
-  return cluster.state === 'closed' && entries.get(name)?.claim.state === 'left'
+function serves({ running, draining }: WatchedLife): boolean {
+  return running || draining
 }

@@ -48,3 +48,8 @@ export function mayStillBeInTransit({ from, to, progressMs }: Route, world: Chec
   const isDisrupted = failedBeyondLoss(world, sinceMs, from) && failedBeyondLoss(world, sinceMs, to)
   return !hasPath || isDisrupted || progressMs >= sinceMs || couldNotRead(sinceMs, from, to)
 }
+
+/** Whether it has completed a graceful leave, without a crash or an exit on the way. */
+export function hasLeft({ name, cluster, entries }: WatchedLife): boolean {
+  return cluster.state === 'closed' && entries.get(name)?.claim.state === 'left'
+}

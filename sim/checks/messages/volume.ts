@@ -15,7 +15,11 @@ export class Volume {
     this.#bytes.set(sender, (this.#bytes.get(sender) ?? 0) + bytes + OVERHEAD_BYTES)
   }
 
+  bytesOf(sender: WatchedLife): number {
+    return this.#bytes.get(sender) ?? 0
+  }
+
   mayOverflow(sender: WatchedLife): boolean {
-    return (this.#bytes.get(sender) ?? 0) > QUEUE_BYTES
+    return this.bytesOf(sender) > QUEUE_BYTES
   }
 }

@@ -668,6 +668,8 @@ export interface StateWatch {
   told(instance: string, number: number): void
   /** Local health has changed. */
   localHealthChanged(score: number): void
+  /** This member's drain is over, if it had one, and the last flush of its leave begins. */
+  onFlush?(): void
   /** Called once, with the engine's live counters. */
   counts?(counters: { readonly probes: number }): void
 }

@@ -37,6 +37,7 @@ export class Writer {
   readonly life: LifeRecorder
   readonly cluster: FakeCluster
   running = true
+  ended = false
   reachable = true
   /** Its clock runs so many times as fast as the world's. */
   pace = 1
@@ -59,7 +60,7 @@ export class Writer {
       members: () => [...shown.values()],
       stats: () => ({}),
     }
-    const subject = { host: name, cluster: this.cluster, options, now: () => (history.nowMs - this.suspendedMs) * this.pace, running: () => this.running, reachable: () => this.reachable }
+    const subject = { host: name, cluster: this.cluster, options, now: () => (history.nowMs - this.suspendedMs) * this.pace, running: () => this.running, ended: () => this.ended, reachable: () => this.reachable }
     this.life = new LifeRecorder(subject, history, history)
     this.life.counts(protocol)
   }

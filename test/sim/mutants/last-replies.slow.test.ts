@@ -5,19 +5,19 @@ import { OwedReplies } from '../../../src/layers/direct/owed-replies.ts'
 import { Draining } from '../../../src/layers/streams/draining.ts'
 import { Streams } from '../../../src/layers/streams/layer.ts'
 
-/** The caller stalls while the reply is on its way. */
+/** The caller stalls while the reply is on its way. The leaver's drain waits a second for its fence. */
 function scenarioOf(...more: Step[]): Scenario {
   const steps = [
     { atMs: 1000, do: 'ask', host: 'm1', to: 'm0', count: 1, bytes: 700 },
     { atMs: 1000, do: 'link', from: 'm0', to: 'm1', options: { loss: 1 } },
-    { atMs: 1013, do: 'pause', host: 'm1', forMs: 400 },
+    { atMs: 1013, do: 'pause', host: 'm1', forMs: 1400 },
     { atMs: 1021, do: 'leave', host: 'm0' },
     ...more,
   ] as const
   return { seed: 1, members: 6, warm: true, steps }
 }
 
-const HEAL: Step = { atMs: 1345, do: 'link', from: 'm0', to: 'm1', options: { loss: 0 } }
+const HEAL: Step = { atMs: 2345, do: 'link', from: 'm0', to: 'm1', options: { loss: 0 } }
 
 afterEach(() => void vi.restoreAllMocks())
 
