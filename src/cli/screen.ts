@@ -15,6 +15,7 @@ export interface Watched {
   readonly trouble?: { readonly what: string; readonly atMs: number } | undefined
   /** Its latest removal, from which it has returned. */
   readonly removal?: { readonly what: string; readonly atMs: number } | undefined
+  readonly leaving?: boolean | undefined
   readonly busy?: boolean | undefined
   readonly indirect?: boolean | undefined
   readonly isGone: boolean
@@ -60,9 +61,9 @@ export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width
   const sorted = members.toSorted(byTrouble)
   const shown = sorted.slice(0, sorted.length > room ? room - 1 : room)
   const ago = (atMs: number): string => `${duration(1000 * Math.round((nowMs - atMs) / 1000))} ago`
-  const calm = (busy: Watched['busy'], indirect: Watched['indirect'], removal: Watched['removal']): string => `${busy ? 'busy' : 'alive'}${indirect ? ', indirect' : ''}${removal === undefined ? '' : ` (${removal.what}, ${ago(removal.atMs)})`}`
-  const rows = fitting([HEAD, ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, removal, busy, indirect, isGone }) => [
-    cut(escaped(name), 24), trouble === undefined ? calm(busy, indirect, removal) : `${trouble.what}, ${ago(trouble.atMs)}`,
+  const calm = ({ leaving, busy, indirect, removal }: Pick<Watched, 'leaving' | 'busy' | 'indirect' | 'removal'>): string => `${leaving ? `leaving${busy ? ', busy' : ''}` : busy ? 'busy' : 'alive'}${indirect ? ', indirect' : ''}${removal === undefined ? '' : ` (${removal.what}, ${ago(removal.atMs)})`}`
+  const rows = fitting([HEAD, ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, removal, leaving, busy, indirect, isGone }) => [
+    cut(escaped(name), 24), trouble === undefined ? calm({ leaving, busy, indirect, removal }) : `${leaving && !isGone ? 'leaving, ' : ''}${trouble.what}, ${ago(trouble.atMs)}`,
     returns === 0 ? '' : `${returns}×`, roundTripMs === undefined ? '' : duration(roundTripMs), isGone ? '' : duration(Math.max(0, nowMs - startedAtMs)), address,
   ])], width)
   const lines = [

@@ -25,6 +25,15 @@ describe('The live table', () => {
     ])
   })
 
+  it.each([
+    [{}, 'leaving'],
+    [{ busy: true }, 'leaving, busy'],
+    [{ trouble: { what: 'suspected by a', atMs: NOW - 3000 } }, 'leaving, suspected by a, 3 s ago'],
+    [{ isGone: true, trouble: { what: 'left', atMs: NOW - 3000 } }, 'left, 3 s ago'],
+  ])('shows a leaving member with %j as "%s"', (parts, state) => {
+    expect(screenLines(screen([member('old', { leaving: true, ...parts })]), 100, 24)[3].split(/ {2,}/)[1]).toBe(state)
+  })
+
   it('shows a member that the observer reaches only through others', () => {
     expect(screenLines(screen([member('far', { indirect: true })]), 100, 24)[3]).toMatch(/^far +alive, indirect /)
   })

@@ -41,6 +41,8 @@ export class Operator implements AsyncDisposable {
   readonly sim: Simulation
   /** Replaces parts of the command's surroundings. */
   overrides: (surroundings) => object = () => ({})
+  /** Ends `watch`. */
+  readonly interruption = new AbortController()
   #onPacket: ((packet: SimulatedPacket) => boolean) | undefined
   #warnings: string[] = []
 
@@ -103,7 +105,7 @@ export class Operator implements AsyncDisposable {
           errors: { write: (text) => (run.errors += text) },
           program: 'rollcall',
           now: () => sim.now,
-          interruption: () => new AbortController().signal,
+          interruption: () => this.interruption.signal,
           surroundings: { ...surroundings, ...this.overrides(surroundings) },
         },
       ),
