@@ -8,6 +8,7 @@ export interface Operation {
   /** The operation is the start of the whole cluster. */
   readonly isCold?: boolean
   readonly hasLease?: boolean
+  readonly hasHandlers?: boolean
   /** What precedes the operation. No fault is injected into it. */
   readonly prepare?: (world: World) => Promise<void>
   readonly act: (world: World) => void
@@ -49,6 +50,13 @@ async function split(world: World): Promise<void> {
   await world.sim.run(world.setUp.probeIntervalMs)
 }
 
+/** The first calls are in transit at the leave, and the others are made before the news of it can have arrived. */
+function drain(world: World, host: string): void {
+  world.callFromAll(host)
+  world.leave(host)
+  world.after(0.9 * world.setUp.latencyMs[0], () => world.callFromAll(host))
+}
+
 function withLease(act: Operation['act']): Operation {
   const prepare = async (world: World): Promise<void> => {
     await world.sim.runUntil(() => world.holders.length > 0, { withinMs: world.bounds.convergenceMs })
@@ -75,6 +83,15 @@ export const OPERATIONS = {
       world.leave('m0')
       // A leave takes a second at most.
       world.after(1100, () => world.restart('m0'))
+    },
+  },
+  calls: { hasHandlers: true, act: (world) => world.callFromAll(world.lastHost) },
+  drain: { hasHandlers: true, act: (world) => drain(world, world.lastHost) },
+  rollout: {
+    hasHandlers: true,
+    act(world) {
+      drain(world, 'm0')
+      void world.processOn('m0').cluster.closed.then(() => world.after(0, () => world.restart('m0')))
     },
   },
   rotate: { act: (world) => rotate(world) },

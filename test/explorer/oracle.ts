@@ -35,6 +35,10 @@ export const RULES = {
   'a rotation drops no packet': [TWO_STEPS_BEHIND],
   'calls succeed': [],
   'leave() ends within a second': [],
+  'a drain ends within 8 s': [],
+  'a drain finishes its handlers': [],
+  'a call before the flag gets its reply': [],
+  'the flag leaving is true and final': [],
   'a lost packet costs start() a retry': [],
   'nothing throws or closes a member': [],
 } as const satisfies Record<string, readonly Excuse[]>
@@ -61,6 +65,7 @@ const MAY_FOLLOW = {
 
 /** Timers are rounded up to a millisecond. */
 const LEAVE_MS = 1001
+const DRAIN_MS = 8001
 
 /** A join takes a handshake, a page, an introduction and the validation of the address. */
 const JOIN_ROUND_TRIPS = 4
@@ -80,6 +85,7 @@ interface View {
   readonly latest: Map<string, Listing>
   readonly listedAt: Map<Process, number>
   readonly left: Set<Process>
+  readonly leaving: Set<Process>
   hasStarted: boolean
 }
 
@@ -153,7 +159,14 @@ export class Oracle {
 
   #watch(observer: Process): void {
     const { cluster } = observer
-    const view: View = { list: new Map(), latest: new Map(), listedAt: new Map(), left: new Set(), hasStarted: false }
+    const view: View = {
+      list: new Map(),
+      latest: new Map(),
+      listedAt: new Map(),
+      left: new Set(),
+      leaving: new Set(),
+      hasStarted: false,
+    }
     this.#views.set(observer, view)
     for (const type of ['join', 'update', 'suspect', 'recover'] as const) {
       cluster.on(type, (member: Member<Metadata>) => this.#onEvent(observer, type, member))
@@ -167,7 +180,7 @@ export class Oracle {
     // A process that is killed finishes its turn, but nobody hears it.
     if (observer.failedAt !== undefined) return
     const world = this.#world
-    const { list, latest, listedAt, left } = this.#views.get(observer)!
+    const { list, latest, listedAt, left, leaving } = this.#views.get(observer)!
     const peer = world.processOf(member)
     const event = `${label(observer)} emits ${type} for ${label(peer)}${reason === undefined ? '' : ` (${reason})`}`
     world.log?.(event)
@@ -178,7 +191,13 @@ export class Oracle {
     if (!mayFollow.includes(before?.state) || (before?.peer ?? peer) !== peer || isOwnName) {
       this.report('events come in order', event)
     }
-    if (observer.leftAt !== undefined) this.report('no event follows leave()', event)
+    const { self } = observer.cluster
+    const mayDrain = world.hasHandlers && self.leaving === true && self.state !== 'left'
+    if (observer.leftAt !== undefined && !mayDrain) this.report('no event follows leave()', event)
+    if (member.leaving ? peer.leftAt === undefined : leaving.has(peer)) {
+      this.report('the flag leaving is true and final', event)
+    }
+    if (member.leaving) leaving.add(peer)
 
     const state = type === 'suspect' || (type === 'update' && before?.state === 'suspect') ? 'suspect' : 'alive'
     const listing: Listing = { peer, state, revision: member.metadata.revision }
@@ -246,14 +265,25 @@ export class Oracle {
     const { process, method, at, settledAt = at, rejectedWith } = call
     const what = `${method}() of ${label(process)}`
     if (isOpen(call)) this.report('calls succeed', `${what} has not settled`)
-    if (rejectedWith !== undefined && (method === 'leave' || isRunning(process))) {
+    if (rejectedWith !== undefined && call.to !== undefined) {
+      if (this.#isNearlyCalm()) this.report('a call before the flag gets its reply', `${what}: ${rejectedWith}`)
+    } else if (rejectedWith !== undefined && (method === 'leave' || isRunning(process))) {
       this.report('calls succeed', `${what} rejects with ${rejectedWith}`)
     }
+    if (method !== 'leave') return
+    const { hasHandlers } = this.#world
     // A stalled process runs no code, so it cannot end a call.
-    const dueAt = Math.max(at + LEAVE_MS, ...process.stalls.map(({ until }) => until + 1))
-    if (method === 'leave' && settledAt > dueAt) {
-      this.report('leave() ends within a second', `${what} took ${Math.round(settledAt - at)} ms`)
-    }
+    const dueAt = Math.max(at + (hasHandlers ? DRAIN_MS : LEAVE_MS), ...process.stalls.map(({ until }) => until + 1))
+    const rule = hasHandlers ? 'a drain ends within 8 s' : 'leave() ends within a second'
+    if (settledAt > dueAt) this.report(rule, `${what} took ${Math.round(settledAt - at)} ms`)
+    if (call.handlers && process.stalls.length === 0) this.report('a drain finishes its handlers', what)
+  }
+
+  /** Whether the faults were only leaves, duplicates and one lost packet. A drain waits a second for a silent caller. */
+  #isNearlyCalm(): boolean {
+    const { packets, cuts, processes } = this.#world
+    const isWell = ({ stalls, failedAt }: Process): boolean => stalls.length === 0 && failedAt === undefined
+    return packets.lost <= 1 && packets.delayed + cuts.length === 0 && processes.every(isWell)
   }
 
   #listsAgree(): boolean {

@@ -28,6 +28,8 @@ function onEvent(type: string, pass: (handler, ...given) => void): (emitter) => 
     )
 }
 
+const never = () => new Promise(() => {})
+
 const BUGS: Record<Rule, Bug> = {
   'events come in order': {
     operation: 'join',
@@ -87,6 +89,25 @@ const BUGS: Record<Rule, Bug> = {
     operation: 'leave',
     fault: 'vanish-to',
     patch: (cluster) => wrap(cluster, 'leave', (leave) => leave({ timeoutMs: 2000 })),
+  },
+  'a drain ends within 8 s': {
+    operation: 'drain',
+    patch(cluster) {
+      wrap(cluster, 'leave', (leave) => leave({ timeoutMs: 12_000 }))
+      wrap(cluster, 'method', (method, name) => ({ ...method(name), handle: () => method(name).handle(never) }))
+    },
+  },
+  'a drain finishes its handlers': {
+    operation: 'drain',
+    patch: (cluster) => wrap(cluster, 'leave', (leave) => leave({ timeoutMs: 20 })),
+  },
+  'a call before the flag gets its reply': {
+    operation: 'drain',
+    patch: (cluster) => wrap(cluster, 'leave', (leave) => leave({ timeoutMs: 0 })),
+  },
+  'the flag leaving is true and final': {
+    operation: 'drain',
+    patch: onEvent('leave', (handler, member, reason) => handler({ ...member, leaving: undefined }, reason)),
   },
   'a lost packet costs start() a retry': {
     operation: 'join',

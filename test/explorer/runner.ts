@@ -76,7 +76,8 @@ export async function play(
   plan: readonly Injection[],
   { nextFaults = [], print }: PlayOptions = {},
 ): Promise<Run> {
-  const { absent = 0, isCold = false, hasLease = false, prepare, act }: Operation = OPERATIONS[situation.operation]
+  const operation: Operation = OPERATIONS[situation.operation]
+  const { absent = 0, isCold = false, hasLease = false, hasHandlers = false, prepare, act } = operation
   const setUp = SET_UPS[situation.setUp]
   const seed = seedOf(situation)
   let beganAt: number | undefined
@@ -85,7 +86,7 @@ export async function play(
     ((line: string) => {
       if (beganAt !== undefined) print(`${(world.now - beganAt).toFixed(1).padStart(9)} ${line}`)
     })
-  const world = new World({ library, setUp, seed, size: situation.size, absent, isCold, hasLease, log })
+  const world = new World({ library, setUp, seed, size: situation.size, absent, isCold, hasLease, hasHandlers, log })
   const { sim } = world
   const oracle = new Oracle(world)
   let candidates: ReadonlyMap<string, Candidate> = new Map()

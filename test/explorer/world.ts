@@ -19,6 +19,8 @@ export interface Process {
   /** When it last sent a kind of packet to a host, in the operation and before any `leave()`. Key: `ack m1`. */
   readonly sentAt: Map<string, number>
   revision: number
+  /** How many of its method's handlers are running. */
+  handlers: number
   lease?: Lease
   /** When it called `leave()`. */
   leftAt?: number
@@ -32,6 +34,10 @@ export interface Call {
   readonly at: number
   settledAt?: number
   rejectedWith?: string
+  /** For a method's call: its recipient. */
+  readonly to?: Process | undefined
+  /** How many handlers of its process ran when it settled. */
+  handlers?: number
 }
 
 export interface WorldOptions {
@@ -45,11 +51,19 @@ export interface WorldOptions {
   /** Whether the first members have yet to find each other. */
   readonly isCold: boolean
   readonly hasLease: boolean
+  /** Whether each member handles a method, so that its leave drains. */
+  readonly hasHandlers: boolean
   readonly log: ((line: string) => void) | undefined
 }
 
 /** The time from a kill to the start of the next process. */
 const BOOT_MS = 200
+
+/** How long a method's handler takes. */
+const HANDLER_MS = 40
+
+/** Short enough that a leave awaits the call. */
+const CALL_TIMEOUT_MS = 5000
 
 const indexOf = (host: string): number => Number(host.slice(1))
 
@@ -68,6 +82,7 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
   readonly seeds: readonly string[]
   /** Empty without a lease. */
   readonly voters: readonly string[]
+  readonly hasHandlers: boolean
   readonly processes: Process[] = []
   readonly calls: Call[] = []
   /** Links that were cut in one direction. */
@@ -87,12 +102,13 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
   /** The link that has just duplicated a packet. */
   #duplicating: { readonly from: string; readonly to: string } | undefined
 
-  constructor({ library, setUp, seed, size, absent, isCold, hasLease, log }: WorldOptions) {
+  constructor({ library, setUp, seed, size, absent, isCold, hasLease, hasHandlers, log }: WorldOptions) {
     super()
     const { profile, thread, latencyMs, nameOf, metadataOf } = setUp
     this.setUp = setUp
     this.bounds = library.bounds({ members: size, profile }) as Required<Bounds>
     this.log = log
+    this.hasHandlers = hasHandlers
     this.hosts = Array.from({ length: size }, (_, index) => `m${index}`)
     const members = this.hosts.slice(0, size - absent)
     this.seeds = members.slice(0, 2)
@@ -171,12 +187,12 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
   }
 
   /** Runs the service's code in a later turn, once the process is not stalled. Does nothing if it ends or leaves before. */
-  run(process: Process, code: () => void): void {
+  run(process: Process, code: () => void, mayRun: (process: Process) => boolean = isRunning): void {
     // A millisecond after a stall, the process has read what waited in its socket.
     const waitMs = (): number => Math.max(0, ...process.stalls.map(({ until }) => until + 1 - this.now))
     this.after(waitMs(), () => {
-      if (!isRunning(process)) return
-      if (waitMs() > 0.5) this.run(process, code)
+      if (!mayRun(process)) return
+      if (waitMs() > 0.5) this.run(process, code, mayRun)
       else code()
     })
   }
@@ -192,6 +208,19 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
       const metadata = this.setUp.metadataOf(indexOf(host), ++process.revision)
       this.#track(process, 'setMetadata', process.cluster.setMetadata(metadata))
     })
+  }
+
+  /** Each other member calls that host's method, unless it shows that member as leaving. */
+  callFromAll(host: string): void {
+    const to = this.processOn(host)
+    const { name, instance } = to.cluster.self
+    for (const caller of this.running.filter((process) => process !== to)) {
+      this.run(caller, () => {
+        const listed = caller.cluster.member(name)
+        if (listed?.instance !== instance || listed.leaving) return
+        this.#track(caller, 'call', caller.cluster.method('work').call(name, 1, { timeoutMs: CALL_TIMEOUT_MS }), to)
+      })
+    }
   }
 
   /** Gives up the lease, and competes for it again. */
@@ -272,10 +301,30 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
   #register(host: string, hasMoved = false): void {
     const cluster = this.sim.cluster(host)
     const [number, startedAt] = [this.processes.length, this.now]
-    const process: Process = { host, number, cluster, startedAt, hasMoved, stalls: [], sentAt: new Map(), revision: 0 }
+    const process: Process = {
+      host,
+      number,
+      cluster,
+      startedAt,
+      hasMoved,
+      stalls: [],
+      sentAt: new Map(),
+      revision: 0,
+      handlers: 0,
+    }
     this.processes.push(process)
     this.emit('process', process)
     if (this.voters.length > 0) this.#compete(process)
+    if (this.hasHandlers) cluster.method('work').handle(() => this.#work(process))
+  }
+
+  async #work(process: Process): Promise<string> {
+    process.handlers++
+    await new Promise<void>((resolve) =>
+      this.after(HANDLER_MS, () => this.run(process, resolve, (one) => !hasEnded(one))),
+    )
+    process.handlers--
+    return 'done'
   }
 
   #compete(process: Process): void {
@@ -286,12 +335,13 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
     process.lease.on('gain', ({ token }) => void this.emit('gain', process, token))
   }
 
-  #track(process: Process, method: string, promise: Promise<unknown>): void {
-    const call: Call = { process, method, at: this.now }
+  #track(process: Process, method: string, promise: Promise<unknown>, to?: Process): void {
+    const call: Call = { process, method, at: this.now, to }
     this.calls.push(call)
     this.log?.(`${process.host} calls ${method}()`)
     const settle = (outcome: unknown): void => {
       call.settledAt = this.now
+      call.handlers = process.handlers
       this.log?.(`${process.host}: ${method}() gives ${JSON.stringify(outcome)}`)
     }
     promise.then(settle, ({ code }) => settle((call.rejectedWith = code)))
