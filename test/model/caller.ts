@@ -65,13 +65,16 @@ export class Caller {
     const { refused, outlastsEnd, fails = [], failsInTrouble = [], failsWithKeySource = [] } = CALLS[call]
     const [{ state }, { check, isCalm: wasCalm }] = [subject.cluster, subject]
     const isRefused = refused === undefined ? false : refused(subject, signal)
+    // It may start a handler, which may then make requests.
+    if (isRefused !== true) subject.isDrained = false
 
     const isAllowed = (code): boolean => {
       if (fails.includes(code)) return true
       if (failsInTrouble.includes(code)) return !wasCalm || !subject.isCalm
       if (failsWithKeySource.includes(code)) return subject.hasKeySource
       if (code !== 'ROLLCALL_STATE') return false
-      const isInterrupted = refused !== undefined && !outlastsEnd && (subject.isEnding || refused(subject) === true)
+      const hasEnded = subject.isEnding && !subject.mustBeDraining
+      const isInterrupted = refused !== undefined && !outlastsEnd && (hasEnded || refused(subject) === true)
       return isRefused !== false || isInterrupted
     }
     return {

@@ -33,17 +33,20 @@ export interface Call {
 
 const whenClosed: Refusal = ({ cluster }) => cluster.state === 'closed'
 const whenLeaving: Refusal = ({ cluster }) => cluster.state === 'leaving' || cluster.state === 'closed'
+const afterDrain: Refusal = (s) => (s.mayBeDraining ? (s.mustBeDraining ? false : undefined) : whenLeaving(s))
 const whenObserving: Refusal = ({ observes }) => observes
 const whenPoolClosed: Refusal = (s) => whenClosed(s) || s.called.has('pool.close')
 const whenLeavingOrObserving: Refusal = (s) => s.observes || whenLeaving(s)
 const unlessBound: Refusal = (s) =>
-  s.observes || (s.cluster.state === 'starting' ? undefined : s.cluster.state !== 'running')
+  s.observes || (s.cluster.state === 'starting' ? undefined : s.cluster.state === 'idle' || afterDrain(s))
+const unlessBoundOrWhenDrained: Refusal = (s) => s.isDrained || unlessBound(s)
 /** It waits for the start, unless a `keys` function has yet to return. */
-const unlessStarted: Refusal = (s) => unlessBound(s) ?? (s.hasKeySource ? undefined : false)
+const unlessStarted: Refusal = (s) =>
+  s.cluster.state === 'starting' && !s.observes && !s.hasKeySource ? false : unlessBound(s)
 
 const NO_REPLY: ErrorCode[] = ['ROLLCALL_TIMEOUT', 'ROLLCALL_NO_MEMBER']
 
-const REQUEST = { refused: unlessBound, takesSignal: true, failsInTrouble: NO_REPLY } as const
+const REQUEST = { refused: unlessBoundOrWhenDrained, takesSignal: true, failsInTrouble: NO_REPLY } as const
 const POOL_CALL = { refused: whenPoolClosed, takesSignal: true, failsInTrouble: NO_REPLY } as const
 const KEY_CHANGE = { refused: whenClosed, failsWithKeySource: ['ROLLCALL_KEY'] } as const
 
@@ -66,8 +69,13 @@ const LIFE_CYCLE: Record<string, Call> = {
 }
 
 const MEMBERSHIP: Record<string, Call> = {
-  'Cluster.updateMetadata': { run: (s) => addField(s, 'update'), refused: whenLeaving, outlastsEnd: true },
-  'Cluster.setMetadata': { run: (s) => addField(s, 'set'), refused: whenLeaving, outlastsEnd: true },
+  'Cluster.updateMetadata': { run: (s) => addField(s, 'update'), refused: afterDrain, outlastsEnd: true },
+  'Cluster.updateMetadata with an array': {
+    run: ({ cluster }) => cluster.updateMetadata([1]).then(() => Promise.reject(new Error('it has resolved'))),
+    refused: afterDrain,
+    fails: ['ROLLCALL_METADATA_TYPE'],
+  },
+  'Cluster.setMetadata': { run: (s) => addField(s, 'set'), refused: afterDrain, outlastsEnd: true },
   'Cluster.forget': { run: ({ cluster }) => cluster.forget(BYSTANDER), refused: whenClosed, outlastsEnd: true },
   'Cluster.probe': { run: ({ cluster }) => cluster.probe(PEER) },
   'Cluster.probe of itself': { run: ({ cluster }) => cluster.probe(cluster.self.name) },
@@ -112,12 +120,8 @@ const MESSAGES: Record<string, Call> = {
   'Cluster.send': { run: (s) => send(s, 0), refused: whenObserving },
   'Cluster.send of 200 kB': { run: (s) => send(s, 200_000), refused: whenObserving, isLarge: true },
   'Cluster.send to itself': {
-    run({ cluster }) {
-      cluster.send(cluster.self.name, 'note')
-      throw new Error('it has returned')
-    },
+    run: (s) => void checkedSend(s, s.cluster.self.name, 'note'),
     refused: whenObserving,
-    fails: ['ROLLCALL_NO_MEMBER'],
   },
   'Cluster.broadcast': { run: ({ cluster }) => cluster.broadcast('note'), refused: unlessBound },
   'Cluster.ask': { ...REQUEST, run: ({ cluster }, signal) => cluster.ask(PEER, 'ping', { signal }) },
@@ -190,7 +194,10 @@ const TOPICS: Record<string, Call> = {
 }
 
 const PRESENCE: Record<string, Call> = {
-  'Presence.set': { run: (s) => s.cluster.presence.set('last', s.nextNumber()), refused: whenLeavingOrObserving },
+  'Presence.set': {
+    run: (s) => s.cluster.presence.set('last', s.nextNumber()),
+    refused: (s) => s.observes || afterDrain(s),
+  },
   'Presence.delete': { run: ({ cluster }) => cluster.presence.delete('first') },
   'Presence.synced': {
     run: ({ cluster }, signal) => cluster.presence.synced({ signal }),
@@ -301,33 +308,40 @@ export async function read(items: AsyncIterable<unknown>, most = Infinity): Prom
   for await (const _ of items) if (++count === most) break
 }
 
-/** After leave() the call has no effect. */
+/** After the drain, or after a leave() without one, the call has no effect. */
 function addField(s: Subject, how: 'set' | 'update'): Promise<void> {
   const { cluster, metadata } = s
   const number = s.nextNumber()
   const field = { [`field${number % 8}`]: number }
-  const isTooLate = s.hasLeaveReturned || whenLeaving(s)
-  if (!isTooLate) Object.assign(metadata, field)
+  const isTooLate = s.mayBeDraining ? afterDrain(s) : s.hasLeaveReturned || whenLeaving(s)
+  if (isTooLate === false) Object.assign(metadata, field)
   const gossiped =
     how === 'update' ? cluster.updateMetadata(field) : cluster.setMetadata({ ...cluster.self.metadata, ...field })
+  if (isTooLate === undefined && Object.values(cluster.self.metadata).includes(number)) Object.assign(metadata, field)
   const problem = isTooLate ? 'setMetadata() has an effect after leave()' : 'self.metadata lacks a change'
   s.check(isDeepStrictEqual({ ...cluster.self.metadata }, metadata), problem)
   return gossiped
 }
 
 function send(s: Subject, bytes: number): void {
-  const [number, { state }, { isCalm }] = [s.nextNumber(), s.cluster, s]
-  const isQueued = s.cluster.send(PEER, { number, padding: new Uint8Array(bytes) })
-  if (isQueued) s.accepted.sent.push(number)
-  if (isCalm) s.owed.push(number)
-  s.check(isQueued ? state === 'starting' || state === 'running' : !isCalm, `send() returns ${isQueued} while ${state}`)
+  const [number, { mustDeliver }] = [s.nextNumber(), s]
+  if (checkedSend(s, PEER, { number, padding: new Uint8Array(bytes) })) s.accepted.sent.push(number)
+  if (mustDeliver) s.owed.push(number)
+}
+
+function checkedSend({ cluster, mustDeliver, mayBeDraining, check }: Subject, name: string, data: unknown): boolean {
+  const { state } = cluster
+  const isQueued = cluster.send(name, data)
+  const isOpen = state === 'starting' || state === 'running' || mayBeDraining
+  check(isQueued ? isOpen : !mustDeliver, `send() returns ${isQueued} while ${state}`)
+  return isQueued
 }
 
 async function publish(s: Subject, bytes: number): Promise<void> {
-  const [number, { isCalm }] = [s.nextNumber(), s]
+  const [number, { mustDeliver }] = [s.nextNumber(), s]
   await s.cluster.topic('out').publish({ number, padding: new Uint8Array(bytes) })
   s.accepted.published.push(number)
-  if (isCalm) s.owed.push(number)
+  if (mustDeliver) s.owed.push(number)
 }
 
 async function replayEvents({ cluster, check }: Subject, signal?: AbortSignal): Promise<void> {

@@ -67,6 +67,14 @@ async function setPeersAside({ pool }: Subject): Promise<void> {
   for (let count = 0; count < 20; count++) await pool.run(fail).catch(() => {})
 }
 
+/** Only a call of its own keeps the drain open. */
+async function drain(s: Subject): Promise<void> {
+  ignore(s.cluster.method('hang').call(PEER, 'ping', { timeoutMs: 900 }))
+  ignore(leave(s))
+  await s.world.sleep(310)
+  s.isDrained = true
+}
+
 const AT_START = { from: 'idle', reach: steps(start) } as const
 const WITH_TAKEN_NAME = { from: 'idle', options: () => ({ name: BYSTANDER }), isApart: true } as const
 
@@ -101,6 +109,7 @@ const STATES: Record<string, Place> = {
   'beside a vanished peer': { reach: ({ world }) => world.faults.vanish('bystander'), isVirtual: true },
   leaving: { reach: steps(leave) },
   'leaving, while its job stops': { reach: steps(leave, 23) },
+  drained: { reach: drain, isVirtual: true },
   'leaving for a signal': { reach: steps((s) => s.leave(s.resources.raiseSignal)) },
   closing: { reach: steps(close) },
   closed: { reach: close },
@@ -134,6 +143,8 @@ const HANDLERS: Record<string, Place> = {
     reach: steps(({ peers }) => peers.peer.send(SUBJECT, 1), leave),
     isVirtual: true,
   },
+  'a method during a drain': { inside: 'method', reach: steps(leave, 23, peerCalls('echo')), isVirtual: true },
+  'update during a drain': { inside: 'update', reach: steps(leave, updatePeer), isVirtual: true },
   'warning at the start': { ...AT_START, inside: 'warning', options: () => ({ seeds: '' }), isApart: true },
   'warning within a call': { inside: 'warning', reach: ({ cluster }) => cluster.keys.add(TEXT_KEY) },
   'warning within close()': {
@@ -167,6 +178,11 @@ const CALLBACKS: Record<string, Place> = {
   'abort of a method': { inside: 'abort of a method', reach: steps(peerCalls('hang')) },
   seeds: { ...AT_START, inside: 'seeds', options: (s) => ({ seeds: () => s.inCallback('seeds', s.peers.seeds) }) },
   keys: { ...AT_START, inside: 'keys', options: (s) => ({ keys: () => s.inCallback('keys', KEYS) }) },
+  onShutdown: {
+    inside: 'onShutdown',
+    reach: steps((s) => s.resources.raiseSignal()),
+    options: (s) => ({ onShutdown: () => s.inCallback('onShutdown', s.world.sleep(130)).then(() => s.leave()) }),
+  },
   admit: { ...AT_START, inside: 'admit' },
   readMetadata: { inside: 'readMetadata', reach: steps(updatePeer) },
   readMessage: {

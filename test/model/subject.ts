@@ -53,6 +53,10 @@ export class Subject {
   /** Within leave(), a term's abort listener can still change the metadata. */
   hasLeaveReturned = false
   hasEmittedClose = false
+  /** Whether its accepted work has ended, and no call has given it more since. */
+  isDrained = false
+  /** How many jobs and calls are open for which a leave must wait. */
+  #awaited = 0
   #number = 0
   #next: { readonly name: string; readonly act: () => Ending } | undefined
 
@@ -108,6 +112,28 @@ export class Subject {
   get isCalm(): boolean {
     const isListed = this.cluster.member(PEER) !== undefined
     return this.world.faults?.hasStruck === false && isListed && this.cluster.state === 'running' && !this.isEnding
+  }
+
+  /** From leave() until its announcement. The API does not show when the drain ends within that time. */
+  get mayBeDraining(): boolean {
+    const { state, self } = this.cluster
+    return state === 'leaving' && self.leaving === true && self.state !== 'left'
+  }
+
+  get mustBeDraining(): boolean {
+    const isCutShort = this.called.has('close') || this.world.faults?.hasStruck !== false
+    return this.mayBeDraining && this.#awaited > 0 && !isCutShort
+  }
+
+  /** Whether the peer must get a message that is accepted now. */
+  get mustDeliver(): boolean {
+    return this.isCalm || (this.mustBeDraining && this.cluster.member(PEER) !== undefined)
+  }
+
+  /** For a job or a call of its own, which must keep a drain open. */
+  async holdsDrain(work: Promise<unknown>): Promise<void> {
+    this.#awaited++
+    await work.finally(() => this.#awaited--)
   }
 
   nextNumber(): number {
@@ -171,8 +197,8 @@ export class Subject {
   /** It rejects as a job does that passes its signal on, which is no failure. */
   async #job(signal: AbortSignal): Promise<never> {
     this.termSignals.push(signal)
-    await new Promise((resolve) => signal.addEventListener('abort', () => resolve(this.inCallback('abort'))))
-    await this.world.sleep(WIND_DOWN_MS)
+    const aborted = new Promise((resolve) => signal.addEventListener('abort', () => resolve(this.inCallback('abort'))))
+    await this.holdsDrain(aborted.then(() => this.world.sleep(WIND_DOWN_MS)))
     throw new Error('the job was aborted', { cause: signal.reason })
   }
 
@@ -198,7 +224,7 @@ export class Subject {
     for (const event of MEMBER_EVENTS) {
       this.cluster.on(event, (member) => {
         this.check(this.listed.has(member.name) === (event !== 'join'), `"${event}" comes out of order`)
-        this.check(!this.called.has('leave'), `"${event}" comes after leave()`)
+        this.check(!this.called.has('leave') || this.mayBeDraining, `"${event}" comes after the drain`)
         if (event === 'leave') this.listed.delete(member.name)
         else this.listed.set(member.name, member)
         this.checkList()
