@@ -9,7 +9,7 @@ export interface MemoryStats {
   readonly budgetSource: Readonly<Record<'heap' | 'container' | 'maximum', number>>
   /** What the messages take that peers have not acknowledged, to within 512 KiB. */
   readonly sendingBytes: number
-  /** What the received messages take that wait for a handler or a reader. */
+  /** What the received messages take that wait for a handler or a reader, and open requests. */
   readonly receivedBytes: number
 }
 
@@ -38,6 +38,6 @@ export const MEMORY_METRICS: readonly StatRule[] = [
   gauge(
     'memory.receivedBytes',
     'memory_received_bytes',
-    'memory taken by received messages that wait for a handler or a reader',
+    'memory taken by received messages that wait for a handler or a reader, and by open requests',
   ),
 ]

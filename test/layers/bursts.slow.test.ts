@@ -81,7 +81,8 @@ describe.each(sample([false, true]))('A burst, with thread: %s,', (thread) => {
     await sim.settle(publish('other', 1))
     for (const name of peers.slice(0, 2)) sim.vanish(name)
     const calls = peers.map((name, index) => publish(name, index < 2 ? 100 : 10))
-    expect(peers.map((name, index) => send(name, index < 2 ? 100 : 10))).toEqual([79, 15, 10])
+    // The publishes have left 104 MiB of the account, and each queue gets a third of what it finds.
+    expect(peers.map((name, index) => send(name, index < 2 ? 100 : 10))).toEqual([34, 23, 10])
     await sim.settle(Promise.all(calls))
     await sim.run(1000)
     expect(logs[2].filter((entry) => entry !== 'gap')).toEqual([...range(10), ...range(10)])
@@ -155,7 +156,7 @@ describe.each(sample([false, true]))('A burst, with thread: %s,', (thread) => {
     const { sim, logs, warnings, publish } = await start(2)
     await sim.settle(publish('all', 90))
     await sim.run(5000)
-    expect([logs, warnings]).toEqual([[[...range(79), 'gap']], ['ROLLCALL_OVERFLOW']])
+    expect([logs, warnings]).toEqual([[[...range(80), 'gap']], ['ROLLCALL_OVERFLOW']])
   })
 
   it('of broadcasts rejects those that do not fit, without an unhandled rejection', async () => {

@@ -1,6 +1,7 @@
 /** The one-way messages of a member to itself, from `send()` until their handler is due. */
 import type { ClientContext } from '../../client/client.ts'
 import type { Entry, Stage } from '../../client/intake/work.ts'
+import { recordCost } from '../../client/memory.ts'
 import { PEER_QUEUE_RESERVE } from '../streams/limits.ts'
 import type { Arrivals } from './arrivals.ts'
 import type { DirectCommand, Sender } from './commands.ts'
@@ -19,6 +20,7 @@ export class LocalSends<M> {
   readonly #parts: ClientContext<M, DirectCommand>
   readonly #turns: LocalRequests
   readonly #arrivals: Arrivals<M>
+  readonly #recordCost: number
   /** Those that have yet to arrive. Key: an id, which is negative, unlike a request's. Bound: a peer's queue. */
   readonly #waiting = new Map<number, LocalSend>()
   #lastId = 0
@@ -31,6 +33,7 @@ export class LocalSends<M> {
     this.#parts = parts
     this.#turns = turns
     this.#arrivals = arrivals
+    this.#recordCost = recordCost(parts.memory, RECORD_BYTES)
   }
 
   /** False if the queue is full. */
@@ -60,19 +63,20 @@ export class LocalSends<M> {
   }
 
   #hasRoomFor(data: Uint8Array): boolean {
-    const { sending, calls } = this.#parts.memory
+    const { sending, received } = this.#parts.memory
     const cost = frameCost({ type: 'send', data })
     if (this.#bytes + cost <= PEER_QUEUE_RESERVE) return true
-    return sending.allows(this.#bytes + cost, cost) && calls.allows((this.#count + 1) * RECORD_BYTES, RECORD_BYTES)
+    const record = this.#recordCost
+    return sending.allows(this.#bytes + cost, cost) && received.allows((this.#count + 1) * record, record)
   }
 
   #charge(data: Uint8Array, sign: 1 | -1): void {
-    const { sending, calls } = this.#parts.memory
+    const { sending, received } = this.#parts.memory
     const bytes = sign * frameCost({ type: 'send', data })
     this.#bytes += bytes
     this.#count += sign
     sending.used += bytes
-    calls.used += sign * RECORD_BYTES
+    received.used += sign * this.#recordCost
   }
 
   #take(id: number): LocalSend | undefined {

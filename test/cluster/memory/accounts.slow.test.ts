@@ -65,6 +65,8 @@ it('A flood on a topic leaves room for sends to the same peer', async () => {
 it('Bursts of 60 MB from two features fit together, also for two slow handlers and a reader', async () => {
   const { sim, members, names } = await start(2)
   const warnings = warningsOf(...members)
+  // Each consumer takes 10 MB a second, so it falls behind by half of its burst.
+  sim.uplink(names[0], { bytesPerSecond: 40_000_000 })
   const counts = [0, 0, 0]
   const work = (index) => new Promise((resolve) => sim.at(sim.now + 100, () => resolve(counts[index]++)))
   for (const index of [0, 1]) members[1].topic('rows').subscribe(() => work(index), { concurrency: 1 })

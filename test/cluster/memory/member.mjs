@@ -27,7 +27,7 @@ async function join(names) {
   return cluster
 }
 
-const countAt = (cluster, name) => cluster.call(name, 'count', null, { timeoutMs: 200_000 })
+const countAt = (cluster, name) => cluster.method('count').call(name, null, { timeoutMs: 200_000 })
 
 const SCENES = {
   /** Members whose handlers block for `workMs`. Each subscribes to the topic of its name. */
@@ -38,8 +38,8 @@ const SCENES = {
     for (const name of names) {
       const cluster = memberOf({ name, seeds: address ?? [] })
       cluster.on('message', take).topic(name).subscribe(take)
-      cluster.handle('count', () => count)
-      cluster.handle('hang', never)
+      cluster.method('count').handle(() => count)
+      cluster.method('hang').handle(never)
       await cluster.start()
       address ??= cluster.self.address
     }
@@ -63,7 +63,7 @@ const SCENES = {
       if (everything) {
         cluster.send(cluster.self.name, { id, text })
         if (id % 4 === 0) void cluster.broadcast({ id, text })
-        if (id % 7 === 0) cluster.call(name, 'hang', { id, text }, { timeoutMs: 300_000 }).catch(note)
+        if (id % 7 === 0) cluster.method('hang').call(name, { id, text }, { timeoutMs: 300_000 }).catch(note)
       }
       if (id % 500 === 0) await sleep(10)
     }
@@ -91,7 +91,7 @@ const SCENES = {
   async receiver() {
     const cluster = memberOf({ name: 'receiver' })
     for (const index of range(4)) cluster.topic(`stuck-${index}`).subscribe(() => sleep(1000), { concurrency: 1 })
-    cluster.handle('report', () => report({}))
+    cluster.method('report').handle(() => report({}))
     await cluster.start()
     return { address: cluster.self.address }
   },
@@ -105,7 +105,7 @@ const SCENES = {
       else void cluster.topic(`stuck-${id % 4}`).publish(rows)
       while (cluster.stats().streams.queuedBytes > 2 ** 21) await sleep(1)
     }
-    return { receiver: await cluster.call('receiver', 'report', null, { timeoutMs: 200_000 }) }
+    return { receiver: await cluster.method('report').call('receiver', null, { timeoutMs: 200_000 }) }
   },
 }
 
