@@ -54,6 +54,13 @@ export class Losses {
     )
   }
 
+  /** Returns the result of that call. A rejection could end the process, and with it the handlers that still run. */
+  onTooLate(call: 'publish' | 'broadcast'): Promise<void> {
+    const remedy = 'let callers skip members that are leaving, and stop timers in onShutdown'
+    this.#warn('lost', call, `${call}() has dropped a message: this member has announced its leave; ${remedy}`)
+    return Promise.resolve()
+  }
+
   onReplyOverflow(name: string): void {
     this.stats.lost++
     this.#warn(

@@ -1,5 +1,5 @@
 /** The registry of the work that this member has accepted and not finished. A leave waits for it. */
-import type { Surroundings } from '../../surroundings.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
 
 /** A leave waits for the stages in this order. */
 export const STAGE = {
@@ -26,32 +26,41 @@ export interface Entry {
 /** A handler whose caller gave up so long ago has probably leaked its promise, and would slow down every leave. */
 const ABANDONED_MS = 8000
 
+/** Above this many entries, the calls that will never settle are looked for. */
+const SWEPT_ENTRIES = 1024
+const SWEEP_MS = 10_000
+
 /** One call of a handler. */
 export interface HandlerCall extends Entry {
-  readonly stage: Stage
   /** `abortedAt` is when its caller gave up. */
   readonly request?: { readonly abortedAt: number | undefined } | undefined
   /** Set if it calls leave() before its first `await`. It may then await the leave, which must not wait for it. */
   hasCalledLeave: boolean
+  /** It has settled, or is not expected to. Called once, and only for an async handler. */
+  onRemoved?: () => void
 }
 
 export class Work {
   /** Called when an entry is added, or may have ended. Only a leave listens. */
   onChange: (() => void) | undefined
-  readonly #clock: Pick<Surroundings, 'now'>
-  /** Bound: those of the queues, and the service's pending handlers. */
-  readonly #entries = new Set<Entry | HandlerCall>()
+  readonly #clock: Pick<Surroundings, 'now' | 'timer'>
+  /** Value: its place in the order of additions. Bound: those of the queues, and the service's pending handlers. */
+  readonly #entries = new Map<Entry | HandlerCall, number>()
+  #added = 0
+  #sweep: Timer | undefined
+  /** Since the last sweep, the place of each consumer's oldest call that has settled. */
+  readonly #oldestSettled = new Map<string | undefined, number>()
   /** The handler that is in its synchronous part. */
   #current: HandlerCall | undefined
 
-  constructor(clock: Pick<Surroundings, 'now'>) {
+  constructor(clock: Pick<Surroundings, 'now' | 'timer'>) {
     this.#clock = clock
   }
 
   /** How many calls of each consumer a leave would wait for. */
   get unfinished(): ReadonlyMap<string, number> {
     const counts = new Map<string, number>()
-    for (const entry of this.#entries) {
+    for (const entry of this.#entries.keys()) {
       if (entry.consumer === undefined || !this.#isAwaited(entry, STAGE.late)) continue
       counts.set(entry.consumer, (counts.get(entry.consumer) ?? 0) + 1)
     }
@@ -61,12 +70,13 @@ export class Work {
   /** Whether work of that stage or an earlier one is open. */
   has(stage: Stage): boolean {
     if (this.#current !== undefined && this.#isAwaited(this.#current, stage)) return true
-    for (const entry of this.#entries) if (this.#isAwaited(entry, stage)) return true
+    for (const entry of this.#entries.keys()) if (this.#isAwaited(entry, stage)) return true
     return false
   }
 
   add(entry: Entry): void {
-    this.#entries.add(entry)
+    this.#entries.set(entry, this.#added++)
+    if (this.#entries.size > SWEPT_ENTRIES) this.#sweep ??= this.#scheduleSweep()
     this.onChange?.()
   }
 
@@ -82,7 +92,7 @@ export class Work {
     this.#current = outer
     if (result === undefined) return undefined
     this.add(call)
-    void result.then(() => this.delete(call))
+    void result.then(() => this.#onSettled(call))
     return result
   }
 
@@ -91,14 +101,51 @@ export class Work {
   }
 
   end(): void {
-    for (const entry of this.#entries) entry.end?.()
+    for (const entry of this.#entries.keys()) entry.end?.()
     this.#entries.clear()
+    this.#sweep?.cancel()
+  }
+
+  #onSettled(call: HandlerCall): void {
+    const place = this.#entries.get(call)
+    if (place === undefined) return
+    if (this.#sweep !== undefined && place < (this.#oldestSettled.get(call.consumer) ?? Infinity))
+      this.#oldestSettled.set(call.consumer, place)
+    this.#remove(call)
+  }
+
+  #remove(call: HandlerCall): void {
+    this.delete(call)
+    call.onRemoved?.()
+  }
+
+  /**
+   * A long poll or a debouncer drops promises, which would stay here for ever. A request counts as dropped once it is
+   * abandoned. Another call does if only younger ones have settled for a whole interval: a backlog ends its oldest first.
+   */
+  #scheduleSweep(): Timer {
+    const firstYoung = this.#added
+    const isDropped = (call: HandlerCall, place: number): boolean => {
+      if (call.request !== undefined) return this.#isAbandoned(call)
+      return call.consumer !== undefined && place < Math.min(firstYoung, this.#oldestSettled.get(call.consumer) ?? 0)
+    }
+    const sweep = (): void => {
+      for (const [entry, place] of this.#entries)
+        if ('hasCalledLeave' in entry && isDropped(entry, place)) this.#remove(entry)
+      this.#oldestSettled.clear()
+      this.#sweep = this.#entries.size > SWEPT_ENTRIES ? this.#scheduleSweep() : undefined
+    }
+    return this.#clock.timer(SWEEP_MS, sweep, { unref: true })
+  }
+
+  #isAbandoned({ request }: HandlerCall): boolean {
+    return (request?.abortedAt ?? Infinity) <= this.#clock.now() - ABANDONED_MS
   }
 
   #isAwaited(entry: Entry | HandlerCall, upTo: Stage): boolean {
     if ((entry.stage ?? Infinity) > upTo) return false
     if (!('hasCalledLeave' in entry)) return true
-    return !entry.hasCalledLeave && (entry.request?.abortedAt ?? Infinity) > this.#clock.now() - ABANDONED_MS
+    return !entry.hasCalledLeave && !this.#isAbandoned(entry)
   }
 }
 

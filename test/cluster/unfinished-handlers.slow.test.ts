@@ -1,0 +1,107 @@
+/** Correct programs that the tracking of open work must not harm. */
+import { describe, expect, it, vi } from 'vitest'
+import { Work } from '../../src/client/intake/work.ts'
+import { range } from '../layers/topics/support.ts'
+import { startMembers, warningsOf } from '../support/members.ts'
+
+const never = () => new Promise(() => {})
+const sleepIn = (sim, ms) => new Promise((resolve) => sim.at(sim.now + ms, resolve))
+
+describe('Promises that never settle', () => {
+  it('are forgotten once their callers have given up', async () => {
+    const { sim, members, names } = await startMembers()
+    members[1].method('poll').handle(never)
+    const poll = () => members[0].method('poll').call(names[1], 0, { timeoutMs: 300 })
+    await sim.settle(Promise.allSettled(range(2000).map(poll)))
+    using removals = vi.spyOn(Work.prototype, 'delete')
+    await sim.run(20_000)
+    expect(removals).toHaveBeenCalledTimes(2000)
+  })
+
+  it('do not slow down the publisher of a subscriber that debounces', async () => {
+    const { sim, members } = await startMembers()
+    let count = 0
+    members[1].topic('changed').subscribe(() => (++count % 50 === 0 ? sleepIn(sim, 100) : never()))
+    for (const _ of range(200)) {
+      const began = sim.now
+      for (const _message of range(2))
+        await sim.settle(Promise.all(range(50).map((id) => members[0].topic('changed').publish({ id }))))
+      expect(sim.now - began).toBeLessThan(100)
+      await sim.run(500)
+    }
+    expect(count).toBe(20_000)
+  })
+
+  it('are not confused with a backlog that quick calls overtake', async () => {
+    const { sim, members } = await startMembers()
+    warningsOf(...members)
+    let [database, waiting, most] = [Promise.resolve(), 0, 0]
+    members[1].topic('rows').subscribe(async ([id]) => {
+      if (id % 2 === 0) return
+      most = Math.max(most, ++waiting)
+      await (database = database.then(() => sleepIn(sim, 100)))
+      waiting--
+    })
+    let isOver = false
+    const publishing = (async () => {
+      for (let id = 0; !isOver; id++) {
+        await members[0].topic('rows').publish([id, new Uint8Array(10_000)])
+        if (id % 10 === 0) await sleepIn(sim, 20)
+      }
+    })()
+    await sim.run(60_000)
+    isOver = true
+    await sim.settle(publishing)
+    // 16 MiB are about 1,500 of them.
+    expect(most).toBeGreaterThan(1024)
+    expect(most).toBeLessThan(1800)
+  })
+})
+
+describe('During a leave', () => {
+  it.each(['publish', 'broadcast'])('a %s() beside a late handler is dropped with a warning', async (call) => {
+    const { sim, members, names } = await startMembers()
+    const [caller, worker] = members
+    const warnings = warningsOf(worker)
+    worker.method('work').handle((ms) => sleepIn(sim, ms).then(() => 'done'))
+    const first = caller.method('work').call(names[1], 500)
+    void worker.leave()
+    await sim.run(200)
+    const late = caller.method('work').call(names[1], 2000)
+    await sim.run(800)
+    expect(caller.member(names[1])).toBeUndefined()
+    await sim.settle(call === 'publish' ? worker.topic('status').publish('up') : worker.broadcast('up'))
+    expect(warnings).toMatchObject([{ message: expect.stringContaining(`${call}() has dropped a message`) }])
+    expect(await sim.settle(Promise.all([first, late]))).toEqual(['done', 'done'])
+  })
+
+  it('a join handler can call the newcomer, although no other work is open', async () => {
+    const { sim, members, names } = await startMembers()
+    const [peer, leaver] = members
+    peer.method('slow').handle(() => sleepIn(sim, 3000))
+    const greetings = []
+    leaver.on('join', async ({ name }) => greetings.push(await leaver.method('hello').call(name, 0)))
+    void leaver.method('slow').call(names[0], 0, { timeoutMs: 5000 })
+    const leaving = leaver.leave()
+    await sim.run(300)
+    sim.add('newcomer')
+    sim.cluster('newcomer').method('hello').handle(() => 'hello')
+    await sim.settle(leaving)
+    expect(greetings).toEqual(['hello'])
+  })
+
+  it('a job that has released its lease may await the leave', async () => {
+    const { sim, members, names } = await startMembers()
+    const lease = members[0].lease('migration', { voters: [names[0]] })
+    let leaveMs
+    lease.on('gain', async () => {
+      await sleepIn(sim, 500)
+      await lease.release()
+      const began = sim.now
+      await members[0].leave()
+      leaveMs = sim.now - began
+    })
+    await sim.runUntil(() => leaveMs !== undefined, { withinMs: 30_000 })
+    expect(leaveMs).toBeLessThan(100)
+  })
+})
