@@ -85,7 +85,10 @@ describe('During a leave', () => {
     const leaving = leaver.leave()
     await sim.run(300)
     sim.add('newcomer')
-    sim.cluster('newcomer').method('hello').handle(() => 'hello')
+    sim
+      .cluster('newcomer')
+      .method('hello')
+      .handle(() => 'hello')
     await sim.settle(leaving)
     expect(greetings).toEqual(['hello'])
   })
