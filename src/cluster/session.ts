@@ -211,7 +211,9 @@ export class Session<M, D> {
       counters.countEvent(shown)
       settled.onEvent(shown)
       // A handler may greet a newcomer with a request, which a drained member makes only for open work.
-      void intake.work.run({ stage: STAGE.late, hasCalledLeave: false }, () => void listeners.tell(shown))
+      void intake.work.run({ stage: STAGE.late, hasCalledLeave: false }, (): undefined => {
+        listeners.tell(shown)
+      })
     }
     if (shown?.type === 'join') intake.hold.release()
     for (const client of clients) client.onPeer?.(event, shown, hasReturned)
