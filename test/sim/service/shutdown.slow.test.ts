@@ -1,7 +1,9 @@
 /** The simulator's stops of a service that has `leaveOn` and `onShutdown`. */
-import '../../../sim/node/index.ts'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startMembers } from '../../support/members.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 
