@@ -16,10 +16,11 @@
  * This is the only place in the simulator where real time passes.
  */
 import { type AsyncHook, createHook } from 'node:async_hooks'
-import { setImmediate } from 'node:timers'
+import * as timers from 'node:timers'
 
 const RESOLVED = Promise.resolve()
-/** Captured before a test runner's fake timers can replace it. */
+/** Captured before a test runner's fake timers can replace them. */
+const { setImmediate } = timers
 const nextTick = process.nextTick.bind(process)
 
 export class Settling {
