@@ -11,7 +11,7 @@ export interface Job {
 
 export interface GainWatcher {
   readonly onAdded: (job: Job, method: 'on' | 'once') => void
-  readonly onRemoved: () => void
+  readonly onRemoved: (handler: Handler) => void
 }
 
 /** The `gain` handlers of a lease. A change can concern the current term, and the member's claim to the next. */
@@ -40,7 +40,7 @@ export class GainHandlers extends Emitter {
 
   override off(event: string, handler: Handler): void {
     super.off(event, handler)
-    this.#watcher.onRemoved()
+    this.#watcher.onRemoved(handler)
   }
 
   #onAdded(handler: Handler, method: 'on' | 'once'): void {

@@ -1,5 +1,5 @@
 /** A singleton job through deploys, at the public API. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { metricFamilies, prometheusText } from '../../../src/index.ts'
 import { KEYS, LeaseWorld } from './world.ts'
 
@@ -112,6 +112,35 @@ describe.each(MODES)('A late handler, %s,', (_title, options) => {
     await world.sim.run(10_000)
     expect(terms.map(({ token }) => token)).toEqual(Array(calls).fill(lease.token))
   })
+})
+
+it('A handler that replaces another does not run the job twice in one term', async () => {
+  await using world = new LeaseWorld({ campaigns: false })
+  await world.sim.run(4100)
+  const calls = []
+  const [first, second] = ['first', 'second'].map((name) => () => calls.push(name))
+  const lease = world.sim
+    .cluster('a')
+    .lease('job', { voters: ['a', 'b', 'c'] })
+    .on('gain', first)
+  await world.sim.run(1000)
+  lease.off('gain', first).on('gain', second)
+  await world.sim.run(10_000)
+  expect(calls).toEqual(['first'])
+})
+
+it('A job may add as many listeners to its signal as to any other', async () => {
+  await using world = new LeaseWorld({ campaigns: false })
+  await world.sim.run(4100)
+  let signal
+  world.sim
+    .cluster('a')
+    .lease('job', { voters: ['a', 'b', 'c'] })
+    .on('gain', (term) => void (signal = term.signal))
+  await world.sim.run(1000)
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  for (let count = 0; count < 10; count++) signal.addEventListener('abort', () => count)
+  expect(warn).not.toHaveBeenCalled()
 })
 
 describe.each([
