@@ -50,6 +50,11 @@ export function shareOf({ bytes }: MemoryBudget, use: keyof typeof SHARES): numb
   return Math.floor(SHARES[use] * bytes)
 }
 
+/** Broadcasts are kept for two minutes. At the rate that the manual promises, those take 11 MiB. */
+export function keptBroadcastBytes(budget: MemoryBudget): number {
+  return Math.max(12 * MIB, shareOf(budget, 'receivedBroadcasts'))
+}
+
 /** A sentence for the warning about a full queue. */
 export function budgetText({ bytes, source, limitBytes }: MemoryBudget): string {
   const cause =

@@ -82,6 +82,17 @@ it('Bursts of 60 MB from two features fit together, also for two slow handlers a
   expect(members.map((member) => member.stats().memory)).toMatchObject([{ sendingBytes: 0 }, { receivedBytes: 0 }])
 })
 
+it('A message counts once for 300 handlers with concurrency', async () => {
+  const { sim, members } = await start(2)
+  const warnings = warningsOf(...members)
+  let handled = 0
+  const work = () => new Promise((resolve) => sim.at(sim.now + 100, () => resolve(handled++)))
+  for (const _ of range(300)) members[1].topic('rows').subscribe(work, { concurrency: 1 })
+  for (const _ of range(30)) await sim.settle(members[0].topic('rows').publish(new Uint8Array(100_000)))
+  await sim.run(4000)
+  expect([handled, warnings, members[1].stats().memory.receivedBytes]).toEqual([9000, [], 0])
+})
+
 it('A burst that takes three seconds reaches a subscriber that needs twenty', async () => {
   const { sim, members, names } = await start(2)
   const warnings = warningsOf(...members)

@@ -1,8 +1,9 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
+import { costOf } from '../../../src/layers/broadcast/kept.ts'
 import { Packer } from '../../../src/layers/payload/packer.ts'
 import { memoryLimits } from '../../../src/net/memory.ts'
-import { budgetFor } from '../../../src/protocol/tools/memory.ts'
+import { budgetFor, keptBroadcastBytes } from '../../../src/protocol/tools/memory.ts'
 
 const MIB = 1024 * 1024
 
@@ -35,6 +36,11 @@ describe('The memory budget', () => {
   it("follows the heap's last flag", () => {
     vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=100 --max_old_space_size=128')
     expect(memoryLimits().heapBytes).toBe(128 * MIB)
+  })
+
+  it('keeps two minutes of 200 broadcasts a second, however small it is', () => {
+    const least = budgetFor({ heapBytes: 64 * MIB, containerBytes: Infinity })
+    expect(keptBroadcastBytes(least)).toBeGreaterThan(120 * 200 * costOf({ data: new Uint8Array(50) }))
   })
 
   it('is in stats(), with its source', async () => {
