@@ -1,5 +1,6 @@
 /** The parent's side of `member.ts`. */
 import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import type { ClusterOptions } from '../../src/index.ts'
 import { ROOT } from '../repository.ts'
@@ -14,8 +15,13 @@ interface Reply {
   readonly error?: string
 }
 
-/** They must survive JSON. With `keyFile`, the option `keys` is a function that reads that file. */
-export type MemberOptions = ClusterOptions & { readonly keyFile?: string }
+/** They must survive JSON. */
+export type MemberOptions = ClusterOptions & {
+  /** Makes the option `keys` a function that reads this file. */
+  readonly keyFile?: string
+  /** Makes the option `onShutdown` call `state.onShutdown`. */
+  readonly hasShutdownHook?: boolean
+}
 
 /** A member on 127.0.0.1, in a process of its own. */
 export class MemberProcess {
@@ -61,6 +67,13 @@ export class MemberProcess {
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#child.kill(signal)
+  }
+
+  /** Sends SIGTERM, and resolves with the signal or exit code with which the process ends. */
+  async terminate(): Promise<string | number> {
+    const child = this.#child
+    if (child.kill('SIGTERM')) await once(child, 'exit')
+    return child.signalCode ?? (child.exitCode as number)
   }
 
   kill(): Promise<void> {

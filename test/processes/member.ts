@@ -24,7 +24,8 @@ export interface Context {
 }
 
 const rollcall: typeof Rollcall = createRequire(resolve('package.json'))('rollcall')
-const { keyFile, ...options } = JSON.parse(process.argv[2] ?? '{}')
+const { keyFile, hasShutdownHook, ...options } = JSON.parse(process.argv[2] ?? '{}')
+if (hasShutdownHook) options.onShutdown = () => (context.state['onShutdown'] as () => unknown)()
 const cluster = new rollcall.Cluster(keyFile === undefined ? options : { ...options, keys: () => readFile(keyFile) })
 const context: Context = {
   rollcall,
