@@ -59,6 +59,19 @@ const FROM_RUNNING = {
     cluster.once('update', () => (void cluster.leave(), act()))
     void target.setMetadata('changed')
   },
+  async lingering({ town, cluster, target, act }) {
+    const finishes = []
+    const hang = target.method('hang')
+    cluster.method('hang').handle(() => new Promise((resolve) => finishes.push(resolve)))
+    hang.call('subject', 'accepted').catch(() => {})
+    void cluster.leave()
+    await town.run(100)
+    hang.call('subject', 'late').catch(() => {})
+    await town.run(100)
+    finishes[0]()
+    await town.run(1100)
+    act()
+  },
   leaving({ cluster, act }) {
     void cluster.leave()
     act()
@@ -106,7 +119,7 @@ const COLUMNS = [
       const published = cluster.topic('news').publish('hello')
       const isSent = cluster.stats().topics.published === 1
       await Promise.all([published, later])
-      if (!heard.includes('hello')) return 'is lost'
+      if (!heard.includes('hello')) return isSent ? 'is lost' : 'skips'
       return isSent ? 'works' : 'waits'
     },
   },
