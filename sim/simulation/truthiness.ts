@@ -2,7 +2,17 @@
 import { isThenable } from '../../src/checks.ts'
 
 /** Any value but a promise. */
-export type Truthiness = boolean | number | bigint | string | null | undefined | (object & { readonly then?: never })
+export type Truthiness =
+  | boolean
+  | number
+  | bigint
+  | string
+  | null
+  | undefined
+  | (object & {
+      /** A condition must not be async. */
+      readonly then?: never
+    })
 
 /**
  * Converts a result to a boolean, unless it is truthy by mistake: a promise, a method that was not called, or the array of

@@ -139,12 +139,12 @@ describe.each([false, true])('With thread: %s,', (thread) => {
   it('send() warns once at a full queue, and that hides no warning of lost messages', async () => {
     const { sim, own, warnings } = await started()
     sim.vanish(PEER)
-    const accepted = Array.from({ length: 87 }, () => own.send(PEER, new Uint8Array(1_000_000))).filter(Boolean)
+    const accepted = Array.from({ length: 93 }, () => own.send(PEER, new Uint8Array(1_000_000))).filter(Boolean)
     await sim.run(20_000)
-    expect([accepted.length, own.stats().messaging.rejected]).toEqual([83, 4])
+    expect([accepted.length, own.stats().messaging.rejected]).toEqual([89, 4])
     expect(warnings.filter(({ code }) => code === 'ROLLCALL_OVERFLOW').map(({ message }) => message)).toEqual([
       expect.stringMatching(/^send\(\) has dropped a message to "checkout.*": its queue is full; /),
-      expect.stringMatching(/^83 messages .* may not have arrived/),
+      expect.stringMatching(/^89 messages .* may not have arrived/),
     ])
   })
 })

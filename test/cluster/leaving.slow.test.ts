@@ -1,8 +1,11 @@
-/** What a member sees between leave() and its end. */
+/** What a member sees between the end of its drain, if it has one, and its own end. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { oldestOf } from '../../src/index.ts'
 import { ordinaryMetadata, ordinaryOptions, podName, podNames } from '../ordinary.ts'
+
+/** A drain without open work waits at most a second for the peers. */
+const DRAIN_MS = 1100
 
 const EVENTS = ['join', 'leave', 'update', 'suspect', 'recover']
 
@@ -17,7 +20,7 @@ describe.each([
   async function beforeLongLeave() {
     const sim = new Simulation({ seed: 1, members: podNames(5), warm: true, options })
     await sim.run(1137)
-    for (const host of sim.hosts) sim.cluster(host).on('message', () => {})
+    sim.cluster(podName(0)).on('message', () => {})
     const [leaver, ...others] = sim.hosts.slice(1).map((host) => sim.cluster(host))
     sim.link(leaver.self.name, podName(0), { bytesPerSecond: 40_000 })
     leaver.send(podName(0), new Uint8Array(1_000_000))
@@ -49,12 +52,13 @@ describe.each([
     await sim.settle(views.next())
     void changes.setMetadata('a view is pending')
     await sim.run(613)
+    const leaving = leave()
+    await sim.run(DRAIN_MS)
 
     for (const event of EVENTS) leaver.on(event, () => seen.push(event))
     leaver.presence.on('change', () => seen.push('change'))
     leaver.topic('rows').on('gap', () => seen.push('gap'))
     const [peers, entries] = [leaver.peers(), leaver.presence.get('online')]
-    const leaving = leave()
     for (const each of [views, leaver.settled()]) void each.next().then(({ done }) => seen.push(done ? 'done' : 'view'))
     void leaves.leave()
     sim.exit(crashes.self.name)
@@ -96,6 +100,7 @@ describe.each([
     leaver.on('message', ({ from, reply }) => reply(from.state))
     leaver.topic('rows').subscribe((row, from) => rows.push([row, from.state]))
     void leave()
+    await sim.run(DRAIN_MS)
     sim.add(podName(5))
     await sim.run(731)
     const newcomer = sim.cluster(podName(5))
@@ -105,7 +110,7 @@ describe.each([
     expect([rows, leaver.member(podName(5))]).toEqual([[[1, 'left']], undefined])
   })
 
-  it('shows a sender that has left meanwhile as it lists it', async () => {
+  it('shows a sender as gone that has left during the drain', async () => {
     const { sim, leaver, others, leave } = await beforeLongLeave()
     const senders = []
     leaver
@@ -114,10 +119,11 @@ describe.each([
         (_row, from) => new Promise((resolve) => sim.at(sim.now + 211, () => resolve(senders.push(from.state)))),
         { concurrency: 1 },
       )
+    await sim.settle(Promise.all([1, 2, 3].map((row) => others[0].topic('rows').publish(row))))
+    await sim.run(100)
     void leave()
-    for (const row of [1, 2, 3]) void others[0].topic('rows').publish(row)
     void others[0].leave()
     await sim.run(2113)
-    expect(senders).toEqual(['alive', 'alive', 'alive'])
+    expect(senders).toEqual(['alive', 'left', 'left'])
   })
 })

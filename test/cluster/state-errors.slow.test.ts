@@ -57,7 +57,7 @@ const ENDINGS = [
     'leaveOn, and then leave()',
     'm1',
     afterStart(({ cluster, signal }) => Promise.all([signal(), cluster.leave()])),
-    /A signal in leaveOn has made it leave; to finish work first, omit leaveOn/,
+    /A signal in leaveOn has made it leave; [^.]*onShutdown/,
   ],
   [
     'the signal of start()',
@@ -95,30 +95,7 @@ describe.each([false, true])('With thread: %s,', (thread) => {
     expect(await started).toMatchObject({ code: 'ROLLCALL_STATE', message: expect.stringContaining('leaveOn') })
   })
 
-  it.each([
-    ['during the leave', 100],
-    ['after its timeout', 1500],
-  ])("the calls of a lease's job name their remedy %s", async (_, afterMs) => {
-    const parts = await member('m1', thread)
-    const { town, cluster, warnings, signal } = parts
-    cluster.lease('billing', { voters: ['m1'] }).on('gain', () => new Promise(() => {}))
-    await town.settled(cluster.start())
-    await town.run(9000)
-    void signal()
-    await town.run(afterMs)
-    const remedy = {
-      code: 'ROLLCALL_STATE',
-      message: expect.stringMatching(/leaveOn.*stop the job and await its batch/),
-    }
-    for (const call of ['publish', 'ask', 'askAll', 'broadcast', 'setMetadata', 'set'])
-      expect(await errorOf(() => CALLS[call](parts)), call).toMatchObject(remedy)
-    expect([cluster.send('m0', 1), cluster.send('m0', 2)]).toEqual([false, false])
-    expect(warnings.filter(({ code }) => code !== 'ROLLCALL_LEASE')).toMatchObject(
-      cluster.state === 'leaving' ? [remedy] : [],
-    )
-  })
-
-  it('send() is refused quietly in a leave without a job', async () => {
+  it('send() is refused quietly in a leave without a drain', async () => {
     const { town, cluster, warnings } = await member('m1', thread)
     await town.settled(cluster.start())
     void cluster.leave()
