@@ -65,7 +65,7 @@ describe.each([
   ['one', 1],
   ['five', 5],
 ])('Twenty processes are redeployed %s at a time, and lose nothing', (_, atOnce) => {
-  it.each(atOnce === 1 ? [false, true] : [false])('with thread: %s', async (thread) => {
+  it.each([false, true])('with thread: %s', async (thread) => {
     await expectNothingLost(await redeploy(atOnce, { options: { thread } }))
   })
 
