@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { ownersOf } from '../../../src/index.ts'
 import { sample } from '../../full.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { outcomeOf, repeated, SETUPS, sleep, SMALL_SETUPS, startWorkers, storyOf } from './support.ts'
+
+answersNode()
 
 const FAR = { latencyMs: 20 }
 

@@ -2,7 +2,10 @@
 import { expect, it } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { warningsOf } from '../../support/members.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { SMALL_SETUPS, startWorkers } from './support.ts'
+
+answersNode()
 
 it.each([{}, { leaveOn: [] }])('onShutdown is refused with %j', (options) => {
   const refusal = { code: 'ROLLCALL_OPTIONS', message: expect.stringContaining("add leaveOn: ['SIGTERM', 'SIGINT']") }

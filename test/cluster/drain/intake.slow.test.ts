@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { sample } from '../../full.ts'
 import { podName, podNames } from '../../ordinary.ts'
 import { warningsOf } from '../../support/members.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { outcomeOf, range, sleep, SMALL_SETUPS, startWorkers } from './support.ts'
+
+answersNode()
 
 const MIB = 1024 * 1024
 

@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { record } from '../../layers/topics/support.ts'
 import { podNames } from '../../ordinary.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { range, SMALL_SETUPS, sleep, startWorkers } from './support.ts'
+
+answersNode()
 
 /** The voters run `job`. A further member logs what they publish on `batches`. */
 async function startJob(setup, job) {

@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { podName } from '../../ordinary.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { outcomeOf, repeated, sleep, SMALL_SETUPS, startWorkers, storyOf } from './support.ts'
+
+answersNode()
 
 const never = () => new Promise(() => {})
 

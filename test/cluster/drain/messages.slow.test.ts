@@ -4,7 +4,10 @@ import { serve } from '../../adapters/stand-in.ts'
 import { sample } from '../../full.ts'
 import { podName } from '../../ordinary.ts'
 import { warningsOf } from '../../support/members.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { range, SAMPLED_SETUPS, sleep, SMALL_SETUPS, startWorkers } from './support.ts'
+
+answersNode()
 
 const WORKER = podName(1)
 

@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { ordinaryOptions, podName } from '../../ordinary.ts'
 import { Town } from '../virtual-clusters.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { SMALL_SETUPS, startWorkers, storyOf } from './support.ts'
+
+answersNode()
 
 describe('A successor of the same name', () => {
   const name = podName(1)

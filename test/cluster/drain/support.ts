@@ -1,5 +1,4 @@
 /** Simulated members that can be kept busy while they leave. */
-import '../../../sim/node/index.ts'
 import { sample } from '../../full.ts'
 import { startMembers } from '../../support/members.ts'
 

@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { oldestOf, ownersOf } from '../../../src/index.ts'
 import { podName } from '../../ordinary.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 import { outcomeOf, range, repeated, SAMPLED_SETUPS, sleep, SMALL_SETUPS, startWorkers, storyOf } from './support.ts'
+
+answersNode()
 
 const ownerNames = (cluster) => new Set(range(300).map((key) => ownersOf(cluster.members(), key)[0].name))
 const leaderOf = (cluster) => oldestOf(cluster.members()).name
