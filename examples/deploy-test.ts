@@ -15,4 +15,4 @@ const response = await sim.call('m0', () => fetch('http://m2:8080/ready'))
 console.log('while draining:', response.status)
 
 await sim.run(10_000)
-console.log('ended by:', sim.process('m2').signal)
+console.log('exit code:', sim.process('m2').exitCode)

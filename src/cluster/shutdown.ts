@@ -22,7 +22,7 @@ export class Shutdown {
   readonly #skipped: Promise<void>
   #skip!: () => void
   #interrupts = 0
-  #done: Promise<void> | undefined
+  #done: Promise<boolean> | undefined
 
   constructor(parts: Parts, session: Stoppable) {
     this.#parts = parts
@@ -30,16 +30,16 @@ export class Shutdown {
     this.#skipped = new Promise((resolve) => (this.#skip = resolve))
   }
 
-  /** Resolves when the process may end. Rejects, after the leave, with what the hook has thrown. */
-  onSignal(signal: LeaveSignal | undefined): Promise<void> {
+  /** Resolves when the process may end, with whether the hook has finished. Rejects, after the leave, with what the hook has thrown. */
+  onSignal(signal: LeaveSignal | undefined): Promise<boolean> {
     if (signal === 'SIGINT' && ++this.#interrupts === 2) this.#skip()
     return (this.#done ??= this.#run())
   }
 
-  async #run(): Promise<void> {
+  async #run(): Promise<boolean> {
     const { options, pools, surroundings } = this.#parts
     try {
-      if (options.onShutdown !== undefined) await this.#callHook(options.onShutdown)
+      return options.onShutdown !== undefined && (await this.#callHook(options.onShutdown))
     } finally {
       const deadline = await this.#session.leaveForSignal()
       if (pools.closing !== undefined) await this.#within(deadline - surroundings.now(), pools.closing)
@@ -47,11 +47,11 @@ export class Shutdown {
   }
 
   /** The hook may use a server that the service creates only after start(). */
-  async #callHook(onShutdown: () => unknown): Promise<void> {
+  async #callHook(onShutdown: () => unknown): Promise<boolean> {
     const { lifecycle, surroundings, warn } = this.#parts
     if (!lifecycle.hasStarted) {
       await this.#within(START_WAIT_MS, Promise.race([this.#session.startOutcome, this.#skipped]))
-      if (!lifecycle.hasStarted) return
+      if (!lifecycle.hasStarted) return false
       await this.#within(0, this.#skipped)
     }
     const problem = `onShutdown has not settled within ${HOOK_WARNING_MS / 1000} s, so this process cannot end`
@@ -59,7 +59,7 @@ export class Shutdown {
     const warning = surroundings.timer(HOOK_WARNING_MS, report, { unref: false })
     try {
       const hook = new Promise((resolve) => inStartContext(surroundings, () => resolve(onShutdown())))
-      await Promise.race([hook, this.#skipped])
+      return await Promise.race([hook.then(() => true), this.#skipped.then(() => false)])
     } finally {
       warning.cancel()
     }

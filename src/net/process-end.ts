@@ -83,11 +83,14 @@ class HeardSignal {
       // Ahead of whatever the leave itself queues, such as the rejection of start().
       announce()
     }
-    const failure = (await this.#leaveAll(this.#signal)).find((result) => result.status === 'rejected')
+    const results = await this.#leaveAll(this.#signal)
+    const failure = results.find((result) => result.status === 'rejected')
+    const isHandled = results.some((result) => result.status === 'fulfilled' && result.value === true)
     stopDeferring?.()
     this.#ending = undefined
     this.#listen()
     if (failure !== undefined) fail(failure.reason, ending.ends)
+    else if (ending.ends && isHandled) process.exit()
     else if (ending.ends) endBy(this.#signal, this.#state)
   }
 

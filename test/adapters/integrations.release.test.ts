@@ -136,10 +136,10 @@ async function launch(program, env = {}) {
 }
 
 describe.each([
-  { framework: 'Fastify', program: 'fastify.mjs' },
-  { framework: 'Express', program: 'start-express.cjs' },
-  { framework: 'NestJS', program: 'main.js' },
-])('the $framework recipe', { timeout: 30_000 }, ({ program }) => {
+  { framework: 'Fastify', program: 'fastify.mjs', status: 0 },
+  { framework: 'Express', program: 'start-express.cjs', status: 0 },
+  { framework: 'NestJS', program: 'main.js', status: 'SIGTERM' },
+])('the $framework recipe', { timeout: 30_000 }, ({ program, status }) => {
   it('joins once it serves, and on SIGTERM announces, drains, leaves and exits', async () => {
     const { peer, child, ended, request } = await launch(program)
     expect(peer.stats().received.packets).toBe(0)
@@ -156,7 +156,7 @@ describe.each([
     child.send('drained')
     expect(await slow).toBe('running')
     expect((await left)[1]).toBe('left')
-    expect(await ended).toEqual({ status: 'SIGTERM', errors: '' })
+    expect(await ended).toEqual({ status, errors: '' })
   })
 
   it('exits although a client keeps using its connection', async () => {
@@ -171,7 +171,7 @@ describe.each([
     child.send('drained')
     await slow
     await refusal(request)
-    expect(await ended).toEqual({ status: 'SIGTERM', errors: '' })
+    expect(await ended).toEqual({ status, errors: '' })
   })
 
   it('leaves and exits beside a connection that sends nothing', { timeout: 60_000 }, async () => {
@@ -183,7 +183,7 @@ describe.each([
     child.kill('SIGTERM')
     child.send('drained')
     expect((await once(peer, 'leave'))[1]).toBe('left')
-    expect(await ended).toEqual({ status: 'SIGTERM', errors: '' })
+    expect(await ended).toEqual({ status, errors: '' })
   })
 
   it('keeps serving while it waits for the load balancer', async () => {
@@ -202,7 +202,7 @@ describe.each([
     child.send('continue')
     await once(silent, 'message')
     child.kill('SIGTERM')
-    expect(await ended).toEqual({ status: 'SIGTERM', errors: '' })
+    expect(await ended).toEqual({ status, errors: '' })
   })
 
   it('logs a seed at which nobody runs, and keeps serving', async () => {
@@ -213,7 +213,7 @@ describe.each([
     expect(await request('/')).toBe('running')
     child.kill('SIGTERM')
     // Node's fallback for a warning without a handler would print the code.
-    expect(await ended).toEqual({ status: 'SIGTERM', errors: expect.not.stringContaining('ROLLCALL_NO_SEED') })
+    expect(await ended).toEqual({ status, errors: expect.not.stringContaining('ROLLCALL_NO_SEED') })
   })
 
   it.each([

@@ -204,7 +204,7 @@ describe.skipIf(process.platform === 'win32').each([
     }
     expect(await request('tea')).toBe('200 late')
     expect(await left).toEqual(['front', 'left'])
-    expect(await exited).toEqual([null, 'SIGTERM'])
+    expect(await exited).toEqual([0, null])
   })
 })
 

@@ -310,7 +310,7 @@ describe('createAdapter', () => {
     const [receiver, sender] = await Promise.all([first, second].map((server) => connect(server.output.split(' ')[0])))
     sender.emit('chat', 'hello')
     expect(await once(receiver, 'chat')).toEqual(['hello'])
-    expect(await Promise.all([first.end('SIGTERM'), second.end('SIGTERM')])).toEqual(['SIGTERM', 'SIGTERM'])
+    expect(await Promise.all([first.end('SIGTERM'), second.end('SIGTERM')])).toEqual([0, 0])
   })
 
   it('has a chat server that exits although a client keeps using its connection', async () => {
@@ -329,7 +329,7 @@ describe('createAdapter', () => {
     await eventually(() => statusOrCode({ agent: false })).toBe('ECONNREFUSED')
     upload.end()
     await eventually(() => statusOrCode({ agent })).toBe('ECONNREFUSED')
-    expect(await ended).toBe('SIGTERM')
+    expect(await ended).toBe(0)
   })
 
   it('refuses what it cannot support', () => {

@@ -46,10 +46,10 @@ describe.skipIf(process.platform === 'win32')('The service for containers', () =
       await only.terminal.hasPrinted('join two')
       await other.terminal.hasPrinted('join one')
       expect(await (await only.get('/')).text()).toBe('one\ntwo\n')
-      expect(await other.terminal.end('SIGTERM')).toBe('SIGTERM')
+      expect(await other.terminal.end('SIGTERM')).toBe(0)
       await only.terminal.hasPrinted('leave two left')
       expect((await only.get('/ready')).status).toBe(200)
-      expect(await only.terminal.end('SIGTERM')).toBe('SIGTERM')
+      expect(await only.terminal.end('SIGTERM')).toBe(0)
     },
   )
 

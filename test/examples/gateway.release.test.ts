@@ -38,5 +38,5 @@ it('the gateway survives an aborted upload, an aborted download and a backend th
   await expect(get('/stall')).rejects.toThrow('terminated')
 
   expect(await get('/')).toBe('ok')
-  expect(await gateway.end('SIGTERM')).toBe('SIGTERM')
+  expect(await gateway.end('SIGTERM')).toBe(0)
 })

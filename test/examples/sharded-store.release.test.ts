@@ -61,7 +61,7 @@ class Fleet {
   async stop(index: number) {
     const member = this.running.get(index)
     member.child.kill('SIGTERM')
-    expect(await once(member.child, 'close'), member.errors).toEqual([null, 'SIGTERM'])
+    expect(await once(member.child, 'close'), member.errors).toEqual([0, null])
     expect(member.errors).not.toContain('not handed over')
     this.running.delete(index)
   }

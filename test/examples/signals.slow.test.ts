@@ -23,20 +23,21 @@ async function endOf(example, signal) {
     sim.signal('m1', signal)
     await sim.run(20)
   }
-  return { signal: sim.process('m1').signal, state: cluster.state, tookMs: sim.now - startMs }
+  const { signal: endedBy, exitCode } = sim.process('m1')
+  return { status: endedBy ?? exitCode, state: cluster.state, tookMs: sim.now - startMs }
 }
 
 it.each([
-  ['service', 500],
-  ['deploy/service', 7000],
-])('%s ignores SIGTERM to the end of its shutdown', async (example, leastMs) => {
+  ['service', 500, 'SIGTERM'],
+  ['deploy/service', 7000, 0],
+])('%s ignores SIGTERM to the end of its shutdown', async (example, leastMs, status) => {
   const end = await endOf(example, 'SIGTERM')
-  expect(end).toMatchObject({ signal: 'SIGTERM', state: 'closed' })
+  expect(end).toMatchObject({ status, state: 'closed' })
   expect(end.tookMs).toBeGreaterThan(leastMs)
 })
 
 it('deploy/service skips its wait at a second Ctrl-C, and still leaves', async () => {
   const end = await endOf('deploy/service', 'SIGINT')
-  expect(end).toMatchObject({ signal: 'SIGINT', state: 'closed' })
+  expect(end).toMatchObject({ status: 'SIGINT', state: 'closed' })
   expect(end.tookMs).toBeLessThan(3000)
 })

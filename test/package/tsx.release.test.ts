@@ -46,7 +46,7 @@ it('Copies of the examples find their programs', async () => {
   project.write('examples/package.json', '{ "type": "module" }')
   expect(await tsx('examples/deploy-test.ts')).toMatchObject({
     code: 0,
-    out: 'while draining: 503\nended by: SIGTERM\n',
+    out: 'while draining: 503\nexit code: 0\n',
   })
   const store = 'run --members 3 --service examples/store/property.ts'.split(' ')
   expect(await tsx('node_modules/rollcall/dist/sim/cli/main.js', ...store)).toMatchObject({ code: 0 })

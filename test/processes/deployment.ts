@@ -67,7 +67,7 @@ export class Deployment {
   async remove(members: readonly MemberProcess[]): Promise<void> {
     for (const member of members) this.#pods.get(member)!.signalledAtMs = machineMs()
     const ends = await Promise.all(members.map((member) => member.terminate()))
-    expect(ends).toEqual(members.map(() => 'SIGTERM'))
+    expect(ends).toEqual(members.map(() => (this.#settings.options?.hasShutdownHook ? 0 : 'SIGTERM')))
     this.#fleet.members = this.members.filter((member) => !members.includes(member))
   }
 

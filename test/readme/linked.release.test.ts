@@ -77,7 +77,7 @@ saved order-1
 0 entries after a crash of a peer`,
   'deploy-test': `
 while draining: 503
-ended by: SIGTERM`,
+exit code: 0`,
   cron: `
 the job has moved, and a late write is rejected`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,

@@ -79,7 +79,7 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
   it.each([false, true])('waits for a hook that goes on after its own leave (thread: %s)', async (thread) => {
     const onShutdown = `async () => { await cluster.leave({ timeoutMs: 60_000 }); await sleep(300); console.log('closed') }`
     const lines = ['debited', 'credited', 'closed']
-    expect(await stopDuringTransfer({ thread, onShutdown })).toMatchObject({ status: 'SIGTERM', lines })
+    expect(await stopDuringTransfer({ thread, onShutdown })).toMatchObject({ status: 0, lines })
   })
 
   it('drains after a hook that throws, and exits with 1', async () => {
@@ -117,7 +117,7 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
       await new Promise((resolve) => setTimeout(resolve, 300))
       expect(story).toEqual(['join'])
       proceed()
-      expect(await end()).toEqual({ status: 'SIGTERM', lines: ['up', 'finishing', 'finished'] })
+      expect(await end()).toEqual({ status: 0, lines: ['up', 'finishing', 'finished'] })
     })
 
     it('skips the hook, and still leaves, if it is SIGINT', async () => {
@@ -129,9 +129,9 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
   })
 
   it.each([
-    ['runs the hook once start() has resolved', 1000, ['server closed']],
-    ['skips the hook if start() takes long', 600_000, ['']],
-  ])('during start() %s', async (_title, joinTimeoutMs, lines) => {
+    ['runs the hook once start() has resolved', 1000, ['server closed'], 0],
+    ['skips the hook if start() takes long', 600_000, [''], 'SIGTERM'],
+  ])('during start() %s', async (_title, joinTimeoutMs, lines, status) => {
     const code = `
       const { createSocket } = await import('node:dgram')
       const silent = createSocket('udp4').bind(0, '127.0.0.1').once('message', () => process.kill(process.pid, 'SIGTERM'))
@@ -142,6 +142,6 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
       await joiner.on('warning', () => {}).start({ joinTimeoutMs: ${joinTimeoutMs} })
       const server = { close: () => console.log('server closed') }`
     const { output, end } = await startWorker(code)
-    expect([await end(), output.stderr]).toEqual([{ status: 'SIGTERM', lines }, ''])
+    expect([await end(), output.stderr]).toEqual([{ status, lines }, ''])
   })
 })
