@@ -142,7 +142,7 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
   it.each([
     ['', false],
     [', beside a dead peer', true],
-  ])('handles all that it has acknowledged of a steady stream, and still ends soon%s', async (_, hasDeadPeer) => {
+  ])('handles the backlog of a steady stream, and ends before its limit%s', async (_, hasDeadPeer) => {
     const { sim, cluster, members, leave } = await start(3)
     const sender = sim.cluster(members[1])
     let [sent, handled] = [0, 0]
@@ -157,7 +157,10 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
     send()
     await sim.run(1500)
     if (hasDeadPeer) sim.vanish(members[2])
-    expect(await leave()).toBeLessThan(2000)
+    const sentBefore = sent
+    // The backlog takes 4.5 s. What is sent after that must not prolong the leave.
+    expect(await leave()).toBeLessThan(4500 + 2000)
+    expect(handled).toBeGreaterThanOrEqual(sentBefore)
     expect([cluster.stats().messaging.unhandled, handled + sender.stats().messaging.lost >= sent]).toEqual([0, true])
   })
 

@@ -114,18 +114,18 @@ describe.each(
     const warnings = warningsOf(a)
     listen(c)
     sim.vanish('m1')
-    expect(range(81).filter(() => a.send('m1', LARGE))).toEqual(range(79))
+    expect(range(87).filter(() => a.send('m1', LARGE))).toEqual(range(85))
     const waiting = codeOf(a.ask('m1', LARGE, { timeoutMs: 60_000 }))
     expect(await sim.settle(a.ask('m2', 'quick', { timeoutMs: 5 }))).toBe('quick')
     expect(await sim.settle(waiting)).toBe('ROLLCALL_NO_MEMBER')
-    expect(a.stats()).toMatchObject({ messaging: { rejected: 2, lost: 79 }, streams: { queuedBytes: 0 } })
+    expect(a.stats()).toMatchObject({ messaging: { rejected: 2, lost: 85 }, streams: { queuedBytes: 0 } })
     expect(warnings).toEqual([
       expect.stringContaining('a message to "m1": its queue is full'),
-      expect.stringContaining('79 messages to "m1"'),
+      expect.stringContaining('85 messages to "m1"'),
     ])
     sim.restart('m1')
     await sim.settle(a.waitFor('m1'))
-    expect(range(81).filter(() => a.send('m1', LARGE))).toEqual(range(79))
+    expect(range(87).filter(() => a.send('m1', LARGE))).toEqual(range(85))
   })
 
   it('wait for room if they are requests or replies, also across an asynchronous port', async () => {
@@ -149,10 +149,10 @@ describe.each(
     const { sim, a, b } = await trio()
     const [warnings, replies, bytes] = [warningsOf(b), [], new Uint8Array(LARGE.length)]
     b.on('message', ({ reply }) => replies.push(reply))
-    for (const index of range(80)) void codeOf(a.ask('m1', index))
+    for (const index of range(140)) void codeOf(a.ask('m1', index))
     await sim.run(100)
     for (const reply of replies) reply(bytes)
-    expect([b.stats().messaging.lost, warnings]).toEqual([80 - 15 - 63, [expect.stringContaining('queue is full')]])
+    expect([b.stats().messaging.lost, warnings]).toEqual([140 - 15 - 80, [expect.stringContaining('queue is full')]])
   })
 
   it('are not transmitted once their caller has given up', async () => {

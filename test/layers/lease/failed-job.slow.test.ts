@@ -1,25 +1,25 @@
 /** A job fails in a process that logs uncaught errors and goes on. */
 import { once } from 'node:events'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
-import { Observations } from '../../../sim/simulation/observations.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
+import { answersNode } from '../../sim/node/hosts.ts'
 
 const VOTERS = podNames(3)
 const LEASE_MS = 4000
 const FAILURE = new Error('the database is not ready')
 
-afterEach(() => void vi.restoreAllMocks())
+answersNode()
 
 describe.each([false, true])('With thread: %s, a failed job', (thread) => {
   /** Each handler gets the term, with its number from 0 and a `sleep`. */
   async function running(handlers, candidates = VOTERS) {
     const options = (name) => ({ ...ordinaryOptions(name), thread })
-    const sim = new Simulation({ seed: 1, members: VOTERS, warm: true, options })
     const [terms, uncaught] = [[], []]
-    vi.spyOn(Observations.prototype, 'uncaught').mockImplementation((error) => {
-      uncaught.push({ error, atMs: sim.now, hasEnded: terms.at(-1).signal.aborted })
-    })
+    const log = (error) => uncaught.push({ error, atMs: sim.now, hasEnded: terms.at(-1).signal.aborted })
+    const service = () => void process.on('uncaughtException', log)
+    const sim = new Simulation({ seed: 1, members: VOTERS, warm: true, options, service })
+    onTestFinished(() => sim[Symbol.asyncDispose]())
     await sim.run(123)
     const sleep = (ms) => new Promise((resolve) => sim.at(sim.now + ms, resolve))
     for (const name of VOTERS) {

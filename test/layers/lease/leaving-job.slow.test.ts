@@ -40,10 +40,10 @@ describe.each([
   }
 
   it.each([
-    ['leave', 3],
-    ['crash', 3],
-    ['leave', 50],
-  ])('a batch finishes despite the %s of one of %i members, without events', async (ending, size) => {
+    ['leave', 3, ['leave']],
+    ['crash', 3, ['suspect', 'leave']],
+    ['leave', 50, ['leave']],
+  ])('a batch finishes despite the %s of one of %i members', async (ending, size, expected) => {
     const done = []
     const { sim, cluster, events } = await holding(async ({ cluster: own, sleep }) => {
       for (await sleep(100); done.length < 20; await sleep(247)) {
@@ -55,7 +55,7 @@ describe.each([
     await using _sim = sim
     sim.at(sim.now + 613, () => sim[ending](WORKER))
     await sim.settle(cluster.leave({ timeoutMs: 15_000 }))
-    expect([done.length, events]).toEqual([20, []])
+    expect([done.length, events]).toEqual([20, expected])
   })
 
   it('waitFor() sees a peer go, and the leave ends with the job', async () => {
@@ -67,29 +67,24 @@ describe.each([
     expect(sim.now - began).toBeLessThan(2000)
   })
 
-  it('a restarted peer is listed, while presence stays as it was', async () => {
+  it('a restarted peer is listed, with its presence entries', async () => {
     const { sim, cluster, events } = await holding(({ sleep }) => sleep(9000))
     await using _sim = sim
     const predecessor = cluster.member(WORKER).instance
-    cluster.presence.on('change', () => events.push('change'))
     void cluster.leave({ timeoutMs: 15_000 })
     await sim.run(311)
     sim.restart(WORKER)
     await sim.run(3000)
     const { instance } = sim.cluster(WORKER).self
     expect(cluster.member(WORKER).instance).toBe(instance)
-    expect(cluster.presence.get(predecessor)).toMatchObject([{ member: { instance: predecessor } }])
-    expect([events, cluster.presence.get(instance)]).toEqual([[], []])
+    expect(cluster.presence.get(instance)).toMatchObject([{ member: { instance } }])
+    expect([events, cluster.presence.get(predecessor)]).toEqual([['leave', 'join'], []])
   })
 
   it.each([
     ['stays as it was if the job has ended before', () => undefined, true],
-    ['stays as it was if the job ends with its signal', ({ signal }) => once(signal, 'abort'), true],
-    [
-      'is current for a job that has released its lease',
-      ({ lease, sleep }) => lease.release().then(() => sleep(3000)),
-      false,
-    ],
+    ['is current until the job has ended', ({ signal, sleep }) => once(signal, 'abort').then(() => sleep(100)), false],
+    ['stays as it was after release()', ({ lease, sleep }) => lease.release().then(() => sleep(3000)), true],
   ])('the list %s', async (_title, job, isListed) => {
     const { sim, cluster } = await holding(job)
     await using _sim = sim

@@ -220,7 +220,8 @@ it('A reply crosses a slow relay for long after its sender has left', async () =
   await using sim = await started(3, WITH_KEYS)
   inboxOf(sim.cluster('m1'))
   const replies = []
-  sim.cluster('m0').on('message', ({ reply }) => replies.push(reply))
+  // Without a handler, the leave has no drain.
+  sim.cluster('m0').once('message', ({ reply }) => replies.push(reply))
   const reply = sim.cluster('m1').ask('m0', 'question', { timeoutMs: 60_000 })
   await sim.run(50)
   breakLink(sim)
