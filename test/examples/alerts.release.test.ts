@@ -221,7 +221,7 @@ it.each([
       .handle(() => 1)
   const take = sim.cluster(hosts[0]).method('take')
   for (let second = 1; second < 900; second++)
-    sim.at(1000 * second, () => void take.call(hosts[second % 4], 1).catch(() => {}))
+    sim.at(1000 * second, () => void take.call(hosts[second % 4], 1, { timeoutMs: 1000 }).catch(() => {}))
   sim.at(71_000, () => sim.slowService(hosts[1], forMs, 3000))
   await expectTimeline(sim, { 60: [], 240: [], 540: alerts, 840: [] })
 })
