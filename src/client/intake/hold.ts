@@ -4,6 +4,7 @@
  *
  * A held message is released through the inbox, and it does not expire once it is ready.
  */
+import { UNPACKED_SHARE } from '../stream.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
 import type { Memory } from '../memory.ts'
@@ -64,6 +65,11 @@ export class Hold implements Entry {
   }
 
   /** A later message of that key must not overtake the held ones. */
+  /** Whether messages should wait encoded. Many decoded survivors make the young generation grow, on Node 24 to 192 MiB. */
+  get isLong(): boolean {
+    return this.#bytes > UNPACKED_SHARE * this.#context.memory.received.bytes
+  }
+
   has(key: string): boolean {
     return this.#lines.size > 0 && this.#lines.has(key)
   }

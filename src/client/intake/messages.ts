@@ -11,7 +11,7 @@ import type { HandlerContext } from '../isolate.ts'
 import type { Member } from '../member.ts'
 import type { Message, MessageHow, MessageNotice, Reply } from '../message.ts'
 import type { Packed } from '../stream.ts'
-import { footprintOf, PACKED_MESSAGE_BYTES } from './footprint.ts'
+import { footprintOf, MESSAGE_BYTES, PACKED_MESSAGE_BYTES } from './footprint.ts'
 import type { Intake } from './intake.ts'
 import type { Losses } from './losses.ts'
 import type { Readers } from './readers.ts'
@@ -96,11 +96,15 @@ export class Messages<M> {
     const notice = noticeOf(message)
     onMessage(notice)
     if (this.#hasListener() && !intake.hold.has(KEY)) return this.#emit(notice, bytes, envelope)
-    this.#hold(notice, footprintOf(message.data, bytes.length), envelope)
+    if (!intake.hold.isLong) this.#hold(notice, footprintOf(message.data, bytes.length), envelope)
+    else {
+      const packed = this.#pack(this.#packer.store(bytes, Infinity), envelope, message.reply)
+      this.#hold(packed, MESSAGE_BYTES + bytes.length, envelope)
+    }
     intake.hold.deliverNext(KEY)
   }
 
-  #hold(notice: MessageNotice<M>, bytes: number, envelope: Envelope<M>): void {
+  #hold(held: MessageNotice<M> | Packed<MessageNotice<M>>, bytes: number, envelope: Envelope<M>): void {
     const { intake, losses } = this.#context
     const { from, how, stage, request } = envelope
     intake.hold.add(KEY, {
@@ -108,7 +112,9 @@ export class Messages<M> {
       stage,
       isReady: this.#hasListener,
       deliver: () => {
-        if (request?.isSkipped !== true) this.#emit(notice, bytes, envelope)
+        if (request?.isSkipped === true) return
+        const notice = typeof held === 'function' ? held() : held
+        if (notice !== undefined) this.#emit(notice, bytes, envelope)
       },
       drop: (isFull) => {
         // A broadcast goes to every member, including those that have no use for messages.

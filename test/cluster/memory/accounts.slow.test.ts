@@ -82,6 +82,19 @@ it('Bursts of 60 MB from two features fit together, also for two slow handlers a
   expect(members.map((member) => member.stats().memory)).toMatchObject([{ sendingBytes: 0 }, { receivedBytes: 0 }])
 })
 
+it('A long wait for the first handler keeps its messages encoded, and in order', async () => {
+  const { sim, members, names } = await start(2)
+  const rows = range(1000).map((row) => ({ row, tags: [row] }))
+  for (const index of range(100)) members[0].send(names[1], { index, rows })
+  await sim.run(1000)
+  // Decoded, they would count 24 MiB.
+  expect(members[1].stats().memory.receivedBytes).toBeLessThan(10 * MIB)
+  const received = []
+  members[1].on('message', ({ data }) => received.push([data.index, data.rows.length]))
+  await sim.run(100)
+  expect(received).toEqual(range(100).map((index) => [index, 1000]))
+})
+
 it('A message counts once for 300 handlers with concurrency', async () => {
   const { sim, members } = await start(2)
   const warnings = warningsOf(...members)
