@@ -202,7 +202,9 @@ describe.each([
     child.send('continue')
     await once(silent, 'message')
     child.kill('SIGTERM')
-    expect(await ended).toEqual({ status, errors: '' })
+    // With `onShutdown`, the start runs to its end first, and warns of the seed.
+    const errors = status === 0 ? expect.stringMatching(/^no seed has sent .*\n(?:  \S.*\n)+$/) : ''
+    expect(await ended).toEqual({ status, errors })
   })
 
   it('logs a seed at which nobody runs, and keeps serving', async () => {

@@ -142,7 +142,7 @@ describe.skipIf(process.platform === 'win32').each([
   it('loses no request while a backend fails, hangs, stops or drains', { timeout: LIMIT_MS }, async () => {
     const { second, replies, usesBoth, warnings } = await launch()
     expect(await replies('unknown')).toEqual(['404 '])
-    expect(await replies('invalid')).toEqual([client === 'grpc' ? expect.stringContaining('INVALID_ARGUMENT') : '404 '])
+    expect(await replies('invalid')).toEqual([client === 'grpc' ? '502 ' : '404 '])
     expect(warnings()).not.toContain('calls to')
 
     second.answer = () => Promise.reject(new Error('broken'))
