@@ -4,7 +4,7 @@ import { STAGE } from '../client/intake/work.ts'
 import { changed, type Member, memberOf } from '../client/member.ts'
 import { reasonOf, type RollcallError } from '../errors.ts'
 import type { PeerEvent } from '../protocol/outbox.ts'
-import type { Claim } from '../protocol/types.ts'
+import { type Claim, saysLeaving } from '../protocol/types.ts'
 import { fromPlain, startFailure, toPlain } from '../runtime/plain-error.ts'
 import type { RuntimeEvent, SeedsReply } from '../runtime/port.ts'
 import { sampleSeeds } from '../runtime/seed-sample.ts'
@@ -216,6 +216,7 @@ export class Session<M, D> {
       })
     }
     if (shown?.type === 'join') intake.hold.release()
+    if (event.type !== 'leave' && saysLeaving(event.claim)) for (const client of clients) client.beforeFence?.(name)
     for (const client of clients) client.onPeer?.(event, shown, hasReturned)
   }
 
