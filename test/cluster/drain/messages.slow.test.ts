@@ -90,15 +90,18 @@ describe.each(SMALL_SETUPS)('A leaving member (thread: $thread)', (setup) => {
   })
 })
 
-it.each(SMALL_SETUPS)('A first publish that crosses a leave reaches its async subscriber (thread: $thread)', async (setup) => {
-  const { sim, caller, worker } = await startWorkers({ ...setup, network: { latencyMs: 20 } })
-  const saved = []
-  worker.topic('orders').subscribe(async (order) => saved.push(await sleep(5).then(() => order)))
-  await sim.run(100)
-  const leaving = worker.leave()
-  await sim.run(10)
-  // It is held until the worker has reported its subscriptions, which is after the caller has seen the flag.
-  void caller.topic('orders').publish('first')
-  await sim.settle(leaving)
-  expect(saved).toEqual(['first'])
-})
+it.each(SMALL_SETUPS)(
+  'A first publish that crosses a leave reaches its async subscriber (thread: $thread)',
+  async (setup) => {
+    const { sim, caller, worker } = await startWorkers({ ...setup, network: { latencyMs: 20 } })
+    const saved = []
+    worker.topic('orders').subscribe(async (order) => saved.push(await sleep(5).then(() => order)))
+    await sim.run(100)
+    const leaving = worker.leave()
+    await sim.run(10)
+    // It is held until the worker has reported its subscriptions, which is after the caller has seen the flag.
+    void caller.topic('orders').publish('first')
+    await sim.settle(leaving)
+    expect(saved).toEqual(['first'])
+  },
+)
