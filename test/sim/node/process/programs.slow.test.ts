@@ -54,7 +54,7 @@ describe('The examples run unchanged', () => {
       sim.signal('m1', 'SIGTERM')
       expect(await sim.call('m0', async () => (await fetch('http://m1:8080/ready')).status)).toBe(503)
       await sim.run(9000)
-      expect(sim.process('m1')).toMatchObject({ running: false, signal: 'SIGTERM' })
+      expect(sim.process('m1')).toMatchObject({ running: false, exitCode: 0 })
       expect(sim.process('m0').stdout).toContain('leave m1 left\n')
       return sim.traceHash
     }
