@@ -23,6 +23,7 @@ import { KeyReloader } from './key-reloader.ts'
 import { Keys, newRing } from './keys.ts'
 import { Listeners } from './listeners.ts'
 import { warnOfTextKeys } from './mistakes.ts'
+import { ObjectKinds } from './object-kinds.ts'
 import type { ResolvedOptions } from './options.ts'
 import { Pools } from './pool/pools.ts'
 import { PendingProbes } from './probes.ts'
@@ -50,6 +51,7 @@ export interface Parts<M = unknown, D = unknown> {
   readonly clients: Clients<M>
   readonly probes: PendingProbes
   readonly pools: Pools<M>
+  readonly objectKinds: ObjectKinds
   readonly ring: KeyRing
   readonly keys: Keys
   readonly keyReloader: KeyReloader | undefined
@@ -118,6 +120,7 @@ export function createParts<M, D>(blueprint: Blueprint<M, D>, onEvent: (event: R
     ...{ options, surroundings, lifecycle, view, counters, warnings, warn, listeners, intake, port, clients, probes },
     settled: new SettledViews<M>({ view, surroundings, unref }),
     pools: new Pools<M>({ view, surroundings, warnings, probeIntervalMs, answersProbe }),
+    objectKinds: new ObjectKinds(),
     ...keysOf({ options, surroundings, lifecycle, warnings, port, ring }),
     memory,
     keepAlive,
