@@ -1,4 +1,4 @@
-// Adds a CommonJS copy of the library and of the adapter, for loaders that cannot require an ES module, such as Jest's.
+// Adds a CommonJS copy of each entry point of `src`, for loaders that cannot require an ES module, such as Jest's.
 // Node takes the condition `module-sync` of package.json instead, and most bundlers take `module`.
 import { writeFileSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
@@ -12,27 +12,37 @@ const JSDOM = {
   paths: { 'msgpackr/pack': 'msgpackr/index-no-eval' },
 }
 
-for (const entry of [LIBRARY, resolve('dist/src/adapters/socket.io')]) {
-  await writeCopy(entry)
+/** By entry. The helpers that objects import are built into the library's chunk, which its copy would contain whole. */
+const INPUTS = {
+  [LIBRARY]: `${LIBRARY}.js`,
+  [resolve('dist/src/adapters/socket.io')]: 'dist/src/adapters/socket.io.js',
+  [resolve('dist/src/objects/index')]: 'src/objects/index.ts',
+}
+
+for (const [entry, input] of Object.entries(INPUTS)) {
+  await writeCopy(entry, input)
   // With the ES module's base name, a resolver that ignores extensions could make it require itself.
   writeFileSync(`${entry}.entry.cjs`, entryModule(basename(entry)))
   writeFileSync(`${entry}.entry.d.cts`, declarations(basename(entry)))
 }
 
-/** @param {string} entry */
-async function writeCopy(entry) {
+/**
+ * @param {string} entry
+ * @param {string} input
+ */
+async function writeCopy(entry, input) {
   const build = await rolldown({
-    input: `${entry}.js`,
+    input,
     platform: 'node',
     tsconfig: false,
     transform: { target: 'node20', inject: JSDOM.inject },
-    external: (id) => id === '../index.js' || /^(?:msgpackr|eventemitter3)(?:\/|$)/.test(id),
+    external: (id) => /^\.\.\/index\.[jt]s$/.test(id) || /^(?:msgpackr|eventemitter3)(?:\/|$)/.test(id),
   })
   await build.write({
     file: `${entry}.copy.cjs`,
     format: 'cjs',
     strict: true,
-    paths: { [`${LIBRARY}.js`]: '../index.entry.cjs', ...JSDOM.paths },
+    paths: { [`${LIBRARY}.js`]: '../index.entry.cjs', [resolve('src/index.ts')]: '../index.entry.cjs', ...JSDOM.paths },
   })
   await build.close()
 }

@@ -17,7 +17,16 @@ const FILES = {
       expect(await two.ask('one', { items: [1] })).toEqual({ items: [1] })
       await Promise.all([one.leave(), two.leave()])
     }, 60000)
-    it('loads the adapter', () => expect(() => require('rollcall/socket.io').createAdapter()).toThrow(RollcallError))`,
+    it('loads the adapter', () => expect(() => require('rollcall/socket.io').createAdapter()).toThrow(RollcallError))
+    it('loads objects', async () => {
+      const cluster = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 })
+      const store = { load: async () => ({ state: [] }), save: async () => true, version: async () => undefined }
+      const add = require('rollcall/objects').createObjects(cluster, 'list', store).write('add', (list, item) => list.push(item))
+      await cluster.start()
+      expect(await add('k', { id: 1 })).toBe(1)
+      await expect(add(7)).rejects.toThrow(RollcallError)
+      await cluster.leave()
+    }, 60000)`,
   'loads.test.js': `it('creates a member', () => {
       const { Cluster } = require('rollcall')
       expect(new Cluster({ name: 'one', keys: 'ab'.repeat(32), metadata: { zone: 'a' } }).self.name).toBe('one')

@@ -8,6 +8,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import * as objects from '../../src/objects/index.ts'
 import * as socketIo from '../../src/adapters/socket.io.ts'
 import * as rollcall from '../../src/index.ts'
 import * as arbitraries from '../../sim/arbitraries.ts'
@@ -162,6 +163,7 @@ const ENTRIES = {
   'rollcall/sim/arbitraries': { built: 'sim/arbitraries.d.ts', names: arbitraries },
   'rollcall/sim/backends': { built: 'sim/backends/index.d.ts', names: backends },
   'rollcall/socket.io': { built: 'src/adapters/socket.io.d.ts', names: socketIo },
+  'rollcall/objects': { built: 'src/objects/index.d.ts', names: objects },
 } as const
 
 type Entry = keyof typeof ENTRIES
@@ -198,6 +200,7 @@ describe('What users import', () => {
       'rollcall/sim/arbitraries': ['linkOptions', 'scenario', 'settings', 'step'],
       'rollcall/sim/backends': ['postgres', 'redis'],
       'rollcall/socket.io': ['createAdapter', 'createEmitter'],
+      'rollcall/objects': ['createObjects'],
     })
   })
 

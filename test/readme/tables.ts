@@ -146,6 +146,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   },
   'settled-options': () => options('SettledOptions'),
   errors: () => codes('ErrorCode'),
+  'object-options': () => options('ObjectSettings'),
   'object-stats': () => OBJECT_METRICS.map(({ path, metric = '', label = '' }) => [path, metric, label]),
   'pool-stats': () => POOL_METRICS.flatMap(({ path, metric, label = '' }) => (metric === undefined ? [] : [[path, metric, label]])),
   settings: () => partsOf('ProfileSettings').map(({ name }) => {

@@ -4,6 +4,7 @@ import { extname, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import * as socketIoAdapter from '../../../src/adapters/socket.io.ts'
 import * as library from '../../../src/index.ts'
+import * as objects from '../../../src/objects/index.ts'
 import * as backendChannel from '../../service/backend-channel.ts'
 import { warnOutside } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
@@ -27,6 +28,7 @@ export type Code =
 const RUNNING_ROLLCALL = new Map<string, object>([
   ['src/index', library],
   ['src/adapters/socket.io', socketIoAdapter],
+  ['src/objects/index', objects],
   ['sim/node/index', {}],
   ['sim/service/backend-channel', backendChannel],
 ])

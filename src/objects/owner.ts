@@ -1,0 +1,106 @@
+/** The owner's side. It serves whatever reaches it, and unloads what it no longer needs. */
+import { atOnce } from '../checks.ts'
+import { timeoutsOf } from '../client/reply-timeouts.ts'
+import { type Member, ownersOf } from '../index.ts'
+import { Copies } from './copies.ts'
+import { Database } from './database.ts'
+import type { Kind } from './kind.ts'
+import { ReadCheck } from './read-check.ts'
+import { CODES, decodeInput, failure, type Request } from './request.ts'
+import type { ObjectStore } from './types.ts'
+import { versionsOf } from './version.ts'
+
+export type Run<State> = (state: State, input: unknown) => unknown
+
+const SWEEP_MS = 1000
+/** A sweep lets other work run after this time. */
+const SLICE_MS = 4
+
+export class Owner<State extends object> {
+  readonly #kind: Kind<State>
+  readonly #copies: Copies<State>
+  readonly #now: () => number
+  #isSweeping = false
+
+  constructor(kind: Kind<State>, store: ObjectStore<State>) {
+    const { cluster, support, settings } = kind
+    const { surroundings } = support
+    const now = (this.#now = () => surroundings.now())
+    const timeouts = timeoutsOf({ now, timer: kind.timer, immediate: surroundings.immediate }, { unref: true })
+    const database = new Database({
+      store,
+      timeouts,
+      counters: support.kinds.add(kind.name),
+      // So that the caller learns which query has failed, and whether anything was saved.
+      queryMs: Math.ceil(0.9 * settings.timeoutMs),
+      onUnloadError: (cause) => kind.warn('unload', cause),
+    })
+    const nextVersion = versionsOf(surroundings.randomness('objects'))
+    this.#kind = kind
+    this.#copies = new Copies({ database, timeouts, now, nextVersion, maxLoaded: settings.maxLoaded })
+    // A listener for `close` would hide the cluster's fatal errors.
+    void cluster.closedUnobserved.then(() => this.#copies.keys().forEach((key) => this.#copies.unload(key)))
+  }
+
+  handlerOf(isRead: boolean, run: Run<State>): (request: Request) => Promise<unknown> {
+    const { cluster, settings } = this.#kind
+    const check = isRead ? new ReadCheck() : undefined
+    return ([key, input, timeoutMs, isCalledAsRead]) => {
+      // A member that leaves finishes what was sent to it before `hosts` excluded it.
+      if (cluster.state !== 'leaving' && !this.#kind.isHost(cluster.self))
+        throw failure(CODES.notHost, 'hosts() excludes this member')
+      // Its caller would repeat it after a crash.
+      if (isCalledAsRead && !isRead) throw failure(CODES.notHost, 'this method is a write here')
+      const arrivedAt = this.#now()
+      // A call that began later would often be saved after its caller has given up.
+      const waitMs = timeoutMs / 2
+      // A method cannot wait, so no two objects can wait for each other.
+      const apply = (state: State): unknown => atOnce(run(state, decodeInput(input)), 'a method of an object')
+      const reply = this.#copies.enqueue(key, waitMs, (copy) => {
+        if (cluster.state === 'closed') throw failure(CODES.busy, 'this member has closed')
+        return check ? copy.read(apply, arrivedAt - settings.staleMs, check) : copy.write(apply, arrivedAt + waitMs)
+      })
+      if (!this.#isSweeping) void this.#sweep()
+      return reply
+    }
+  }
+
+  /** Runs while this member has objects. */
+  async #sweep(): Promise<void> {
+    const kind = this.#kind
+    const copies = this.#copies
+    this.#isSweeping = true
+    for (let hosts = kind.hosts(); !copies.isEmpty;) {
+      await kind.sleep(SWEEP_MS, { unref: true })
+      const since = this.#now() - kind.settings.idleMs
+      await this.#inSlices(() => copies.unloadOldest(since))
+      const before = hosts
+      hosts = kind.hosts()
+      if (hasSameOwners(before, hosts)) continue
+      const keys = copies.keys()
+      let index = 0
+      await this.#inSlices(() => {
+        const key = keys[index++]
+        if (key !== undefined && ownersOf(hosts, key)[0]?.name !== kind.cluster.self.name) copies.unload(key)
+        return key !== undefined
+      })
+    }
+    this.#isSweeping = false
+  }
+
+  /** Calls `step` until it returns false. */
+  async #inSlices(step: () => boolean): Promise<void> {
+    for (let until = this.#now() + SLICE_MS; step();) {
+      if (this.#now() < until) continue
+      await this.#kind.sleep(0, { unref: true })
+      until = this.#now() + SLICE_MS
+    }
+  }
+}
+
+function hasSameOwners(one: readonly Member[], other: readonly Member[]): boolean {
+  return (
+    one.length === other.length &&
+    one.every(({ name, leaving }, index) => name === other[index]?.name && leaving === other[index].leaving)
+  )
+}
