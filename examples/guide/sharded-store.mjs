@@ -1,6 +1,6 @@
 /**
  * A map in memory, sharded over the members whose metadata has `role: 'store'`. Copy this file into your project.
- * src/docs/sharding.md shows its use, and states its guarantee.
+ * sharded-store.md shows its use, and states its guarantees and its capacity.
  *
  * Three rules keep a read from missing a key that is on its way to a new owner:
  *

@@ -11,7 +11,7 @@ import { freePort } from '../readme/programs.ts'
 import { read } from '../repository.ts'
 import { shown } from './patterns/code.ts'
 
-const PAGE = 'src/docs/sharding.md'
+const PAGE = 'examples/guide/sharded-store.md'
 const KEYS = Array.from({ length: 200 }, (_, index) => `/cart-${index}`)
 const WRITERS = 4
 const PATIENCE_MS = 60_000
