@@ -5,7 +5,7 @@ import { afterAll, beforeAll } from 'vitest'
 import { Installation } from '../../package/installation.ts'
 import { ROOT } from '../../repository.ts'
 
-export function useRecipe(name: 'postgres' | 'redis', packages: readonly string[]): Installation {
+export function useRecipe(name: 'postgres' | 'redis' | 'objects', packages: readonly string[]): Installation {
   const project = new Installation(name, packages)
   beforeAll(async () => {
     await project.install()
