@@ -11,6 +11,7 @@ import { ordinaryOptions } from '../../../ordinary.ts'
 import { launchNode, nextMessage } from '../../../processes/launch.ts'
 import { Inputs } from './inputs.ts'
 import { type Meter, ownCpu, sink } from './race.ts'
+import { roomsOn } from './rooms.ts'
 
 export interface Setup {
   readonly seed: number
@@ -22,7 +23,15 @@ export interface Setup {
 /** The methods of an {@link End} that may be in another process. Only plain data reaches those. */
 export type FarEnd = {
   readonly [
-    Name in 'cpu' | 'receive' | 'serveMember' | 'serveHttp' | 'subscribeRedis' | 'serveSocketIo' | 'connectClients'
+    Name in
+      | 'cpu'
+      | 'receive'
+      | 'serveMember'
+      | 'serveRooms'
+      | 'serveHttp'
+      | 'subscribeRedis'
+      | 'serveSocketIo'
+      | 'connectClients'
   ]: (...args: Parameters<End[Name]>) => ReturnType<End[Name]> | Promise<Awaited<ReturnType<End[Name]>>>
 }
 
@@ -117,6 +126,11 @@ export class End {
     cluster.topic('events').subscribe(() => this.#count())
     cluster.presence.on('change', ({ changed }) => this.#count(changed.length))
     this.#members.set(name, cluster)
+  }
+
+  /** The member of that name keeps objects from now on. */
+  serveRooms(member: string): void {
+    roomsOn(this.#members.get(member)!)
   }
 
   /** Resolves with the port. */

@@ -1,6 +1,7 @@
 import type { End } from './ends.ts'
 import { lease } from './lease.ts'
 import { lists, metrics, pool } from './local.ts'
+import { objects, objectsListChange } from './objects.ts'
 import { oneWay } from './one-way.ts'
 import { presence } from './presence.ts'
 import { firstRequests, requests, requestsInOneProcess } from './requests.ts'
@@ -15,6 +16,8 @@ export const SECTIONS: Readonly<Record<string, (near: End) => Promise<void>>> = 
   'first-requests': firstRequests,
   'one-process': requestsInOneProcess,
   requests,
+  objects,
+  'objects-list-change': objectsListChange,
   'one-way': oneWay,
   presence,
   lease,
