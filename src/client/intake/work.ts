@@ -36,8 +36,8 @@ export interface HandlerCall extends Entry {
   readonly request?: { readonly abortedAt: number | undefined } | undefined
   /** Set if it calls leave() before its first `await`. It may then await the leave, which must not wait for it. */
   hasCalledLeave: boolean
-  /** It has settled, or is not expected to. Called once, and only for an async handler. */
-  onRemoved?: () => void
+  /** An async handler has settled, or is not expected to. In the second case, the first may follow. */
+  onRemoved?: (hasSettled: boolean) => void
 }
 
 export class Work {
@@ -107,16 +107,15 @@ export class Work {
   }
 
   #onSettled(call: HandlerCall): void {
-    const place = this.#entries.get(call)
-    if (place === undefined) return
-    if (this.#sweep !== undefined && place < (this.#oldestSettled.get(call.consumer) ?? Infinity))
+    const place = this.#sweep === undefined ? undefined : this.#entries.get(call)
+    if (place !== undefined && place < (this.#oldestSettled.get(call.consumer) ?? Infinity))
       this.#oldestSettled.set(call.consumer, place)
-    this.#remove(call)
+    this.#remove(call, true)
   }
 
-  #remove(call: HandlerCall): void {
+  #remove(call: HandlerCall, hasSettled: boolean): void {
     this.delete(call)
-    call.onRemoved?.()
+    call.onRemoved?.(hasSettled)
   }
 
   /**
@@ -131,7 +130,7 @@ export class Work {
     }
     const sweep = (): void => {
       for (const [entry, place] of this.#entries)
-        if ('hasCalledLeave' in entry && isDropped(entry, place)) this.#remove(entry)
+        if ('hasCalledLeave' in entry && isDropped(entry, place)) this.#remove(entry, false)
       this.#oldestSettled.clear()
       this.#sweep = this.#entries.size > SWEPT_ENTRIES ? this.#scheduleSweep() : undefined
     }

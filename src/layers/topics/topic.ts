@@ -15,7 +15,7 @@ export interface TopicOptions<T = unknown> {
 export interface SubscribeOptions {
   /**
    * How many of the handler's promises may be pending. Further messages wait in order, and so does their publishers'
-   * `publish()`. Default: handlers are not awaited.
+   * `publish()`. Default: no limit, but publishers wait while the pending calls hold much memory.
    */
   readonly concurrency?: number | undefined
   /** Ends the subscription when it aborts. Default: none. */
@@ -45,7 +45,7 @@ export interface Topic<T = unknown, M = unknown> {
    * While a `seeds` function runs, the promise does not wait, since that function may await it.
    *
    * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent. Rejects with `ROLLCALL_STATE` before start(), until a
-   * `keys` function has returned, if the start ends without a socket, after leave(), and for an observer.
+   * `keys` function has returned, if the start ends without a socket, once a leave has drained, and for an observer.
    */
   publish(data: T): Promise<void>
   /**
