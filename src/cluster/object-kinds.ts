@@ -17,7 +17,6 @@ export interface ObjectStats {
   readonly failedSaves: number
 }
 
-/** @internal */
 export type ObjectCounters = Record<keyof ObjectStats, number>
 
 /** @internal */
@@ -44,7 +43,6 @@ export const OBJECT_METRICS: readonly StatRule[] = [
   counter('objectsByKind.*.failedSaves', 'object_failed_saves', 'saves that threw or timed out', LABEL),
 ]
 
-/** @internal */
 export class ObjectKinds {
   /** Key: kind. Bound: the service's own calls. */
   readonly #counters = new Map<string, ObjectCounters>()

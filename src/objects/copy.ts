@@ -21,7 +21,8 @@ const CHANGED_BY_READ =
   'a read has changed the state; copy what you sort, keep a cache in a WeakMap, or make it a write'
 const UNEXPLAINED =
   'save() has returned false, and the stored version does not show whether this write is stored; ' +
-  'save() must insert a new key and never delete one, and other programs may replace only the first 36 characters of a version'
+  'load() must return the stored version, save() must insert a new key and never delete one, ' +
+  'and other programs may replace only the first 36 characters of a version'
 
 /** Its calls must not overlap. */
 export class Copy<State extends object> {

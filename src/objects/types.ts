@@ -47,8 +47,7 @@ export interface ObjectSettings<M = unknown> {
 }
 
 /** Options of {@link createObjects}. A member without the queries only makes calls. */
-export type ObjectsOptions<State, M = unknown> = ObjectSettings<M> &
-  (ObjectStore<State> | { readonly [Name in keyof ObjectStore<State>]?: undefined })
+export type ObjectsOptions<State, M = unknown> = ObjectSettings<M> & (ObjectStore<State> | { readonly load?: undefined })
 
 /**
  * Calls the object of that key, wherever it lives. It rejects like `Method.call`. If the error has `mayHaveRun: false`,
@@ -57,7 +56,7 @@ export type ObjectsOptions<State, M = unknown> = ObjectSettings<M> &
 export type ObjectMethod<In, Out> = (key: string, input: In) => Promise<Out>
 
 /** Makes an async method a type error. */
-export type Synchronous<Out> = Out extends PromiseLike<unknown> ? never : Out
+export type Synchronous<Out> = Out extends PromiseLike<unknown> ? 'a method of an object must be synchronous' : Out
 
 /** One kind of object: see {@link createObjects}. */
 export interface Objects<State> {

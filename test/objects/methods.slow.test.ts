@@ -29,6 +29,11 @@ describe('A write that throws', () => {
     expect(error.message).not.toContain('the room is full')
     expect(warnings).toMatchObject([{ message: expect.stringMatching(/the room is full[^]*at spoil/) }])
   })
+
+  it('with expose: false is not advised to expose it', async () => {
+    const { warnings } = await refuse({ expose: false })
+    expect(warnings).toMatchObject([{ message: expect.stringMatching(/the room is full\n/) }])
+  })
 })
 
 it('A method that awaits its own object fails at once, and the key still works', async () => {

@@ -34,6 +34,8 @@ expectTypeOf(await judge('lobby', 1)).toEqualTypeOf<{ isOver: boolean; turn: num
 createObjects<Room>(cluster, 'room', {}).read('turn', (room) => room.turn)
 createObjects<Room, { role: string }>(cluster, 'room', { hosts: ({ metadata }) => metadata.role === 'game' })
 export const roomsOn = (member: Cluster, store?: ObjectStore<Room>) => createObjects<Room>(member, 'room', store ?? {})
+export const logged = (store: ObjectStore<Room>) =>
+  createObjects(cluster, 'room', { ...store, load: (key) => store.load(key.trim()) })
 
 // @ts-expect-error An async method.
 rooms.write('wait', async (room) => room.turn)

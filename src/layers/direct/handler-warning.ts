@@ -16,7 +16,9 @@ export type HandlerProblem = keyof typeof PROBLEMS
 
 /** The message has the causes and the stack, because most services log nothing else of a warning. */
 export function handlerWarning(method: string, problem: HandlerProblem, cause: unknown): RollcallError {
-  const [what, remedy] = PROBLEMS[problem]
+  const [what, hint] = PROBLEMS[problem]
+  // The error says itself that it is no answer, as those of an object's database do.
+  const remedy = fieldOf(cause, 'expose') === false ? '' : hint
   const lines = [
     `the handler of "${method}" ${what}: ${messageOf(summaryOf(cause))}${remedy}`,
     ...nestedMessages(cause).map(({ relation, message }) => `  [${relation}] ${messageOf(message)}`),
