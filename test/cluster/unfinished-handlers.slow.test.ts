@@ -32,6 +32,30 @@ describe('Promises that never settle', () => {
     expect(count).toBe(20_000)
   })
 
+  it('do not slow down a publisher of large messages either', async () => {
+    const { sim, members } = await startMembers()
+    let count = 0
+    members[1].topic('changed').subscribe(() => (++count % 10 === 0 ? sleepIn(sim, 100) : never()))
+    for (const _ of range(600)) {
+      const began = sim.now
+      await sim.settle(members[0].topic('changed').publish(new Uint8Array(50_000)))
+      expect(sim.now - began).toBeLessThan(100)
+      await sim.run(100)
+    }
+    expect(count).toBe(600)
+  })
+
+  it('are not confused with one long job, for which a leave still waits', async () => {
+    const { sim, members } = await startMembers()
+    const done = []
+    members[1].topic('jobs').subscribe((ms) => sleepIn(sim, ms).then(() => done.push(ms)))
+    await sim.run(100)
+    await sim.settle(Promise.all([15_000, ...range(1100).fill(100)].map((ms) => members[0].topic('jobs').publish(ms))))
+    await sim.run(12_000)
+    await sim.settle(members[1].leave())
+    expect(done.at(-1)).toBe(15_000)
+  })
+
   it('are not confused with a backlog that quick calls overtake', async () => {
     const { sim, members } = await startMembers()
     warningsOf(...members)
@@ -59,7 +83,7 @@ describe('Promises that never settle', () => {
 })
 
 describe('During a leave', () => {
-  it.each(['publish', 'broadcast'])('a %s() beside a late handler is dropped with a warning', async (call) => {
+  it.each(['publish', 'broadcast'])('a %s() beside a late handler rejects, and may be ignored', async (call) => {
     const { sim, members, names } = await startMembers()
     const [caller, worker] = members
     const warnings = warningsOf(worker)
@@ -70,8 +94,11 @@ describe('During a leave', () => {
     const late = caller.method('work').call(names[1], 2000)
     await sim.run(800)
     expect(caller.member(names[1])).toBeUndefined()
-    await sim.settle(call === 'publish' ? worker.topic('status').publish('up') : worker.broadcast('up'))
-    expect(warnings).toMatchObject([{ message: expect.stringContaining(`${call}() has dropped a message`) }])
+    const send = () => (call === 'publish' ? worker.topic('status').publish('up') : worker.broadcast('up'))
+    // An unhandled rejection would fail the test.
+    void send()
+    await expect(send()).rejects.toMatchObject({ code: 'ROLLCALL_STATE' })
+    expect(warnings).toMatchObject([{ message: expect.stringContaining(`${call}() has refused a message`) }])
     expect(await sim.settle(Promise.all([first, late]))).toEqual(['done', 'done'])
   })
 

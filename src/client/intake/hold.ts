@@ -64,12 +64,12 @@ export class Hold implements Entry {
     return earliest
   }
 
-  /** A later message of that key must not overtake the held ones. */
   /** Whether messages should wait encoded. Many decoded survivors make the young generation grow, on Node 24 to 192 MiB. */
   get isLong(): boolean {
     return this.#bytes > UNPACKED_SHARE * this.#context.memory.received.bytes
   }
 
+  /** A later message of that key must not overtake the held ones. */
   has(key: string): boolean {
     return this.#lines.size > 0 && this.#lines.has(key)
   }

@@ -1,4 +1,5 @@
 import { budgetText, type MemoryBudget } from '../../protocol/tools/memory.ts'
+import type { Lifecycle } from '../lifecycle.ts'
 import type { Warn } from '../warn.ts'
 
 const UNHANDLED = {
@@ -54,11 +55,16 @@ export class Losses {
     )
   }
 
-  /** Returns the result of that call. A rejection could end the process, and with it the handlers that still run. */
-  onTooLate(call: 'publish' | 'broadcast'): Promise<void> {
+  /**
+   * Returns the result of that call. A caller that ignores it gets only the warning, since an unhandled rejection would
+   * end the handlers that still run.
+   */
+  onTooLate(call: 'publish' | 'broadcast', lifecycle: Pick<Lifecycle, 'error'>): Promise<void> {
     const remedy = 'let callers skip members that are leaving, and stop timers in onShutdown'
-    this.#warn('lost', call, `${call}() has dropped a message: this member has announced its leave; ${remedy}`)
-    return Promise.resolve()
+    this.#warn('lost', call, `${call}() has refused a message: this member has announced its leave; ${remedy}`)
+    const refusal = Promise.reject(lifecycle.error(`${call}() can no longer send`))
+    refusal.catch(() => {})
+    return refusal
   }
 
   onReplyOverflow(name: string): void {

@@ -26,8 +26,8 @@ export interface Entry {
 /** A handler whose caller gave up so long ago has probably leaked its promise, and would slow down every leave. */
 const ABANDONED_MS = 8000
 
-/** Above this many entries, the calls that will never settle are looked for. */
-const SWEPT_ENTRIES = 1024
+/** Up to this many calls may seem dropped, and a leave still waits for them. They may just be slow. */
+const DROPPED_LIMIT = 1024
 const SWEEP_MS = 10_000
 
 /** One call of a handler. */
@@ -36,8 +36,8 @@ export interface HandlerCall extends Entry {
   readonly request?: { readonly abortedAt: number | undefined } | undefined
   /** Set if it calls leave() before its first `await`. It may then await the leave, which must not wait for it. */
   hasCalledLeave: boolean
-  /** An async handler has settled, or is not expected to. In the second case, the first may follow. */
-  onRemoved?: (hasSettled: boolean) => void
+  /** Called when an async handler has settled. Before that, each sweep calls it if the handler seems dropped. */
+  onEnded?: (hasSettled: boolean) => void
 }
 
 export class Work {
@@ -76,7 +76,7 @@ export class Work {
 
   add(entry: Entry): void {
     this.#entries.set(entry, this.#added++)
-    if (this.#entries.size > SWEPT_ENTRIES) this.#sweep ??= this.#scheduleSweep()
+    if (this.#entries.size > DROPPED_LIMIT) this.sweepSoon()
     this.onChange?.()
   }
 
@@ -96,6 +96,11 @@ export class Work {
     return result
   }
 
+  /** Looks for calls that will never settle. */
+  sweepSoon(): void {
+    this.#sweep ??= this.#scheduleSweep()
+  }
+
   onLeaveCalled(): void {
     if (this.#current !== undefined) this.#current.hasCalledLeave = true
   }
@@ -110,12 +115,8 @@ export class Work {
     const place = this.#sweep === undefined ? undefined : this.#entries.get(call)
     if (place !== undefined && place < (this.#oldestSettled.get(call.consumer) ?? Infinity))
       this.#oldestSettled.set(call.consumer, place)
-    this.#remove(call, true)
-  }
-
-  #remove(call: HandlerCall, hasSettled: boolean): void {
     this.delete(call)
-    call.onRemoved?.(hasSettled)
+    call.onEnded?.(true)
   }
 
   /**
@@ -129,10 +130,15 @@ export class Work {
       return call.consumer !== undefined && place < Math.min(firstYoung, this.#oldestSettled.get(call.consumer) ?? 0)
     }
     const sweep = (): void => {
+      const dropped: HandlerCall[] = []
       for (const [entry, place] of this.#entries)
-        if ('hasCalledLeave' in entry && isDropped(entry, place)) this.#remove(entry, false)
+        if ('hasCalledLeave' in entry && isDropped(entry, place)) dropped.push(entry)
+      for (const call of dropped) {
+        if (call.request !== undefined || dropped.length > DROPPED_LIMIT) this.delete(call)
+        call.onEnded?.(false)
+      }
       this.#oldestSettled.clear()
-      this.#sweep = this.#entries.size > SWEPT_ENTRIES ? this.#scheduleSweep() : undefined
+      this.#sweep = this.#entries.size > DROPPED_LIMIT ? this.#scheduleSweep() : undefined
     }
     return this.#clock.timer(SWEEP_MS, sweep, { unref: true })
   }
