@@ -110,7 +110,9 @@ describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
   it('an invariant is refused after an await too', async () => {
     await using sim = new Simulation({ seed: 1, members: 1, service: () => ({}) })
     sim.always('clean', () => void Promise.resolve().then(tried(DAMAGE['an open connection'])))
-    expect(await unchangedBy(() => sim.run(1300).catch(String))).toMatch(/"clean" used a real connection/)
+    expect(await unchangedBy(() => sim.run(1300).catch(String))).toMatch(
+      /"clean" runs outside any host, and used a real/,
+    )
   })
 
   it('a service that goes on after its run is refused', async () => {
