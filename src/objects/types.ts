@@ -25,11 +25,11 @@ export interface ObjectStore<State> {
    * Stores the state and the new version in one step, but only if the stored version is the expected one. Resolves
    * with whether it did. It must not delete the key.
    */
-  readonly save: (key: string, state: NoInfer<State>, change: ObjectChange) => PromiseLike<boolean>
+  readonly save: (key: string, state: State, change: ObjectChange) => PromiseLike<boolean>
   /** Reads only the version. A key that is not stored has none. */
   readonly version: (key: string) => PromiseLike<string | null | undefined>
   /** Frees what `load` has opened. It must not save: the state may be out of date, or half changed. Default: none. */
-  readonly unload?: ((key: string, state: NoInfer<State>) => void) | undefined
+  readonly unload?: ((key: string, state: State) => void) | undefined
 }
 
 /** The options of {@link createObjects} besides the queries. A duration may also be text, such as `'30s'`. */

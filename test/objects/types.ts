@@ -36,6 +36,10 @@ createObjects<Room, { role: string }>(cluster, 'room', { hosts: ({ metadata }) =
 export const roomsOn = (member: Cluster, store?: ObjectStore<Room>) => createObjects<Room>(member, 'room', store ?? {})
 export const logged = (store: ObjectStore<Room>) =>
   createObjects(cluster, 'room', { ...store, load: (key) => store.load(key.trim()) })
+// A save that takes any state does not widen it.
+const saveAny = async (_key: string, _state: unknown) => true
+createObjects(cluster, 'room', { load, version, save: saveAny }).read('turn', (room) => room.turn)
+createObjects(cluster, 'room', { load: (_key) => load(), version, save: saveAny }).read('turn', (room) => room.turn)
 
 // @ts-expect-error An async method.
 rooms.write('wait', async (room) => room.turn)
