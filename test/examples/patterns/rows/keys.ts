@@ -1,3 +1,4 @@
+import { RingKey } from '../../../../src/wire/cipher.ts'
 import { evaluate, shown } from '../code.ts'
 import type { Pattern } from '../pattern.ts'
 
@@ -10,6 +11,7 @@ const RELOAD_MS = 10_000
 
 const keyOf = (index: number) =>
   Buffer.from(`key ${index} of the members in a rotation`.slice(0, 32)).toString('base64')
+const fingerprintOf = (key: string) => new RingKey(Buffer.from(key, 'base64')).fingerprint
 const stepsOf = (code: string) => code.split('\n').filter((line) => line.includes('cluster.keys.'))
 
 /**
@@ -94,21 +96,20 @@ export const byFile: Pattern = {
   setUp(run, code) {
     // The comments of the steps give the file's lines, such as "new, old".
     const files = stepsOf(code).map((line) => /(?:(?:old|new)(?:, )?)+$/.exec(line)[0].split(', '))
-    const fileOf = (step) => {
+    const keysAt = (step) => {
       const round = Math.floor((step - 1) / files.length)
       const names = step === 0 ? ['new'] : files[(step - 1) % files.length]
-      return names.map((name) => keyOf(name === 'old' ? round : round + 1)).join('\n')
+      return names.map((name) => keyOf(name === 'old' ? round : round + 1))
     }
-    const loaded = new Map()
-    const current = operate(run, (host, step) => loaded.get(run.sim.memberOf(host)?.cluster) === step)
+    // As `rollcall keys` does. A member that has read the file may still wait for a second read to confirm it.
+    const hasTaken = (host, step) =>
+      run.sim.memberOf(host)?.cluster.keys.fingerprints.join() === keysAt(step).map(fingerprintOf).join()
+    const current = operate(run, hasTaken)
     return async (host) => {
       let step = current()
       run.every(host, LAG_MS, () => (step = current()))
       watchDrops(run, host)
-      async function readFile() {
-        loaded.set(host.cluster, step)
-        return Buffer.from(fileOf(step))
-      }
+      const readFile = async () => Buffer.from(keysAt(step).join('\n'))
       const name = run.hostOf(host)
       function Cluster({ keys }) {
         keyFunctions.set(name, typeof keys === 'function' ? keys : () => keys)
@@ -118,6 +119,11 @@ export const byFile: Pattern = {
   },
   mistakes: {
     'reads the file once': { edit: ['() => readFile', 'await readFile'], steps: [], finds: /step 1 is never finished/ },
-    'skips the first step': { edit: [/.*1\. in a key file.*/, ''], steps: [], finds: /drops packets for their key/ },
+    'skips the first step': {
+      edit: [/.*1\. in a key file.*/, ''],
+      // Members that have started together read the file together.
+      steps: [{ atMs: 5000, do: 'restart', host: 'm1' }],
+      finds: /drops packets for their key/,
+    },
   },
 }
