@@ -113,10 +113,12 @@ async function client(): Promise<void> {
   }
 }
 
-/** A call counts in the phase in which it began. */
+/** A call counts in the phase in which it began, so the fault waits for those of the phase before. */
 async function phase(name: string, fault: () => Promise<unknown>): Promise<void> {
   console.error(`-- ${name}`)
   phases[name] = counts = { writes: 0, reads: 0, failed: 0 }
+  const earlier = [...open]
+  await until(() => !earlier.some((call) => open.has(call)))
   await fault()
 }
 
