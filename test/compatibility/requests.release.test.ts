@@ -47,6 +47,8 @@ describe.each([false, true])('Beside a member of the last release (thread: %s),'
     await expect(request('throw')).rejects.toMatchObject({ code: 'ROLLCALL_REMOTE', remote: { reason: 'threw' } })
     await expect(request('ignore', BRIEF)).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
     expect(await request('again')).toBe('again')
-    expect([cancelled, warnings]).toEqual([[to], []])
+    // A cancellation has a channel of its own, so the next request can overtake it.
+    await expect.poll(() => cancelled, { timeout: PATIENT.timeoutMs }).toEqual([to])
+    expect(warnings).toEqual([])
   })
 })
