@@ -12,7 +12,14 @@
  */
 import { read, repositoryFiles } from '../repository.ts'
 
-const ENTRIES = ['rollcall', 'rollcall/socket.io', 'rollcall/objects', 'rollcall/sim', 'rollcall/sim/arbitraries', 'rollcall/sim/backends']
+const ENTRIES = [
+  'rollcall',
+  'rollcall/socket.io',
+  'rollcall/objects',
+  'rollcall/sim',
+  'rollcall/sim/arbitraries',
+  'rollcall/sim/backends',
+]
 
 /** Users implement the first, and the second is shown as a part of `ClusterPool`. */
 const WITHOUT_LIST = ['LeaseStore', 'Pool']
