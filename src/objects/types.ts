@@ -48,7 +48,13 @@ export interface ObjectSettings<M = unknown> {
 
 /** Options of {@link createObjects}. A member without the queries only makes calls. */
 export type ObjectsOptions<State, M = unknown> = ObjectSettings<M> &
-  (ObjectStore<State> | { readonly load?: undefined })
+  (
+    | ObjectStore<State>
+    | {
+        /** Default: none, for a member that only makes calls. */
+        readonly load?: undefined
+      }
+  )
 
 /**
  * Calls the object of that key, wherever it lives. It rejects like `Method.call`. If the error has `mayHaveRun: false`,
