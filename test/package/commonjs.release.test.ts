@@ -74,7 +74,7 @@ describe.each(['jest@29.7.0', 'jest@30.5.2'])('%s', (jest) => {
   const passed = (count) => ({ code: 0, errors: expect.stringMatching(`Tests: +${count} passed`) })
 
   it('needs no flag and no configuration', async () => {
-    expect(await npx(jest, 'members')).toMatchObject(passed(3))
+    expect(await npx(jest, 'members')).toMatchObject(passed(4))
   })
 
   it('loads it in the jsdom environment', async () => {
