@@ -114,7 +114,8 @@ describe.each([...sample(KEYS), ['with threads', { thread: true }]])('Closing, %
     caller.on('leave', () => (leftAt ??= sim.now))
     worker.on('message', ({ reply }) => {
       sim.partition(['m1'])
-      sim.at(sim.now + 1543, () => sim.heal())
+      // The drain waits a second for the silent caller, and the outage outlasts the rest of the leave too.
+      sim.at(sim.now + 1000 + 1543, () => sim.heal())
       reply('done')
       void worker.topic('t').publish('lost')
       void worker.leave()
