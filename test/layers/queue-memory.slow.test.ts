@@ -151,7 +151,7 @@ const QUEUES = {
   'the messages that wait for the first handler': {
     items: DECODED,
     countedMiB: 128,
-    fill: (rig) => sendUntilDropped(rig, { tiny: 25_000, large: 200, records: 16 }[rig.kind]),
+    fill: (rig) => sendUntilDropped(rig, { tiny: 25_000, large: 200, records: 100 }[rig.kind]),
   },
   'a reader of events()': {
     items: DECODED,
