@@ -128,7 +128,9 @@ export const GUARANTEES = {
     async function write({ add }, key) {
       while (!isDone) await sleep(10, results.push(await outcome(add(key, 0))))
     }
-    const writing = Promise.all(keys.map((key) => write(sim.service('gateway'), key)))
+    // On the host, where `sleep` takes virtual time.
+    let writing
+    await sim.call('gateway', (own) => void (writing = Promise.all(keys.map((key) => write(own, key)))))
     for (const host of names.slice(1)) {
       await sim.run(500)
       const leaver = sim.cluster(host)
