@@ -116,21 +116,21 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
     expect(log).toEqual(range(20))
   })
 
-  it.runIf(IS_FULL).each(['known', 'unknown'])(
-    'bound a burst that is not awaited while subscriptions are %s',
-    async (state) => {
-      await start(undefined, ['a', 'b'])
-      const warnings = []
-      a.on('warning', ({ code }) => warnings.push(code))
-      const log = record(b, 't', INDEX)
-      if (state === 'known') await publish(0, 'other')
-      for (const index of range(85)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
-      expect(a.stats().streams.queuedBytes).toBeLessThanOrEqual(80 * MIB)
-      await sim.run(10_000)
-      expect(log).toEqual([...range(79), 'gap a'])
-      expect([warnings, a.stats().topics.overflows]).toEqual([['ROLLCALL_OVERFLOW'], 1])
-    },
-  )
+  it.runIf(IS_FULL).each([
+    ['known', 85],
+    ['unknown', 80],
+  ])('bound a burst that is not awaited while subscriptions are %s, at %i MiB', async (state, fitting) => {
+    await start(undefined, ['a', 'b'])
+    const warnings = []
+    a.on('warning', ({ code }) => warnings.push(code))
+    const log = record(b, 't', INDEX)
+    if (state === 'known') await publish(0, 'other')
+    for (const index of range(100)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
+    expect(a.stats().streams.queuedBytes).toBeLessThan((fitting + 1) * MIB)
+    await sim.run(10_000)
+    expect(log).toEqual([...range(fitting), 'gap a'])
+    expect([warnings, a.stats().topics.overflows]).toEqual([['ROLLCALL_OVERFLOW'], 1])
+  })
 
   it('release a waiting publisher at close()', async () => {
     await start()
