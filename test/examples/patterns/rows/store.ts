@@ -14,16 +14,20 @@ const START_MS = 3000
 
 /** By host: what its current process does at a stop. */
 const hooks = new Map()
+let sim
 
 export const shardedStore: Pattern = {
   goal: 'a read returns the last acknowledged write',
   code: readFile('examples/guide/sharded-store.mjs'),
   options: (host) => ({
     metadata: { ...ordinaryMetadata(host), role: 'store' },
+    // The page asks for a running store among the seeds. A deployment may stop all three of the default ones.
+    seeds: () => sim.running,
     leaveOn: ['SIGTERM'],
     onShutdown: () => hooks.get(host)(),
   }),
   setUp(run, code) {
+    sim = run.sim
     /** A put's value is its index. A deletion has none. `endMs` is set once a write is acknowledged. */
     const writes = []
     const writesOf = (key) => writes.filter((write) => write.key === key)
