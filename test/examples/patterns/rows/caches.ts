@@ -82,6 +82,10 @@ export const invalidated: Pattern = {
   },
 }
 
+/** All hosts read the same key for this long, and then the next. */
+const KEY_MS = 2000
+const firstReadMs = (key: string) => KEY_MS * Number(key.split(':')[1])
+
 export const sharded: Pattern = {
   goal: 'every read succeeds, and the owner looks a value up once',
   code: lines(read('examples/shards.ts'), 'const kept', /^ {2}\}\)$/),
@@ -89,8 +93,8 @@ export const sharded: Pattern = {
     const { cluster } = host
     const looked = new Set()
     function lookUp(key) {
-      // Excuse: a caller whose request has failed looks the value up itself.
-      if (run.isCalm(3000)) {
+      // Excuse: a caller whose request has met a fault looks the value up itself, up to 10 s later.
+      if (run.isCalm(Math.max(3000, run.now - firstReadMs(key)))) {
         run.check(
           ownersOf(cluster.members(), key)[0].name === host.name,
           `${host.name} looks up ${key} for another owner`,
@@ -102,7 +106,7 @@ export const sharded: Pattern = {
     }
     const readKey = await evaluate(code, { cluster, lookUp, ownersOf }, 'read')
     run.every(host, 700, async () => {
-      const key = `user:${Math.floor(run.now / 2000)}`
+      const key = `user:${Math.floor(run.now / KEY_MS)}`
       const value = await readKey(key).catch((error) => error.message)
       run.check(value === key.length, `a read gives: ${value}`)
     })
