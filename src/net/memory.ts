@@ -1,20 +1,48 @@
+/** The memory limits of this process, and how much of them is in use. */
+import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { resourceLimits } from 'node:worker_threads'
 import type { MemoryLimits } from '../protocol/tools/memory.ts'
+import type { HeapUse } from '../surroundings.ts'
 
 const MIB = 1024 * 1024
 
-/** The heap's limit includes the young generation. That takes this much, but up to 192 MiB since Node 24. */
-const YOUNG_BYTES = 48 * MIB
-
-const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/g
+/** What a container needs besides the heap and the buffers in use: Node itself, and room for the garbage collector. */
+const OVERHEAD_BYTES = 128 * MIB
 
 export function memoryLimits(): MemoryLimits {
-  // The last flag counts, and the command line follows the variable.
-  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
-  const flagBytes = Number([...flags.matchAll(OLD_SPACE_FLAG)].at(-1)?.[1]) * MIB || Infinity
-  return {
-    heapBytes: Math.min(flagBytes, getHeapStatistics().heap_size_limit - YOUNG_BYTES),
-    // Without a limit, Node reports undefined, 0 or 2^64, depending on its version.
-    containerBytes: process.constrainedMemory() || Infinity,
+  // Without a cgroup limit, Node reports 0 or 2^64.
+  const containerBytes = Math.min(process.constrainedMemory() || Infinity, totalmem())
+  // V8 reports only the sum of both generations. That reflects every way to set a limit.
+  const oldBytes = getHeapStatistics().heap_size_limit - youngBytes(containerBytes)
+  // This flag is exact even where a runtime sizes the young generation differently. A percentage overrides it.
+  const flagMib = flag('max-old-space-size-percentage') === undefined ? flag('max-old-space-size') : undefined
+  return { heapBytes: Math.min(oldBytes, (flagMib ?? Infinity) * MIB), containerBytes }
+}
+
+/** Reads the limits at its first call. */
+export function heapMeter(): () => HeapUse {
+  let limits: MemoryLimits | undefined
+  return () => {
+    const { heapBytes, containerBytes } = (limits ??= memoryLimits())
+    const { used_heap_size: usedBytes, external_memory: externalBytes } = getHeapStatistics()
+    const roomBytes = Math.max(containerBytes / 2, containerBytes - OVERHEAD_BYTES)
+    return (usedBytes + externalBytes) / roomBytes > usedBytes / heapBytes
+      ? { usedBytes: usedBytes + externalBytes, limitBytes: roomBytes }
+      : { usedBytes, limitBytes: heapBytes }
   }
+}
+
+/** The young generation is three semi-spaces, whose size V8 rounds up to a power of two. */
+function youngBytes(containerBytes: number): number {
+  const workerMib = resourceLimits?.maxYoungGenerationSizeMb
+  const defaultMib = containerBytes <= 512 * MIB ? 2 : Math.min(32, containerBytes / MIB / 128)
+  const semiMib = flag('max-semi-space-size') ?? (workerMib ? workerMib / 3 : defaultMib)
+  return 3 * 2 ** Math.ceil(Math.log2(semiMib)) * MIB
+}
+
+/** The last value counts, and the command line follows `NODE_OPTIONS`. Zero means the default. */
+function flag(name: string): number | undefined {
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ').replaceAll('"', '').replaceAll('_', '-')
+  return Number([...flags.matchAll(new RegExp(`--${name}[= ]+([\\d.]+)`, 'g'))].at(-1)?.[1]) || undefined
 }
