@@ -100,7 +100,7 @@ export class Requests {
     clearTimeout(optionalTimer)
     this.#pending.delete(id)
     // The service's callback may throw or make another request, so it runs apart from the bookkeeping.
-    queueMicrotask(() => request.onEnd([...waiting].filter((member) => !optional.has(member)).length))
+    queueMicrotask(() => request.onEnd(waiting.difference(optional).size))
     if (this.isIdle) this.#onIdle()
   }
 }

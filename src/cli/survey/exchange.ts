@@ -17,7 +17,7 @@ export class Exchange {
   readonly #timers = new Map<TimerName, Timer>()
   #transport: Transport | undefined
   #isOver = false
-  #resolve: () => void = () => {}
+  readonly #ended = Promise.withResolvers<void>()
 
   constructor(to: Address, surroundings: Surroundings) {
     this.#to = to
@@ -26,7 +26,6 @@ export class Exchange {
 
   /** Calls `begin` once the socket is open. Resolves after {@link end} or an error of the socket. */
   async run(begin: () => void, receive: (bytes: Uint8Array) => void): Promise<void> {
-    const ended = new Promise<void>((resolve) => (this.#resolve = resolve))
     try {
       this.#transport = await this.#surroundings.bind(
         { host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
@@ -36,7 +35,7 @@ export class Exchange {
       return this.end() // this machine lacks that address family
     }
     begin()
-    await ended
+    await this.#ended.promise
     await this.#transport.close()
   }
 
@@ -63,7 +62,7 @@ export class Exchange {
     this.#isOver = true
     for (const timer of this.#timers.values()) timer.cancel()
     this.#surroundings.handedOver()
-    this.#resolve()
+    this.#ended.resolve()
   }
 
   #setTimer(name: TimerName, start: () => Timer): void {

@@ -40,7 +40,7 @@ export async function unreachedBy(
     if (message.kind === 'ack') open.delete(message.sequence)
     const target = message.kind === 'nack' ? open.get(message.sequence) : undefined
     if (target !== undefined) target.nacks++
-    if ([...open.values()].every(({ nacks }) => nacks >= NACKS_PROVE)) exchange.end()
+    if (open.values().every(({ nacks }) => nacks >= NACKS_PROVE)) exchange.end()
   }
   const send = (): void => {
     for (const [sequence, { claim }] of open) {

@@ -82,7 +82,7 @@ export class Hold implements Entry {
     // From the longest line, so that a flood from a hidden member does not displace the messages of others.
     // The only message stays, however large it is.
     while (this.#bytes > item.bytes && !this.#context.memory.received.allowsCommon(this.#bytes, 0))
-      this.#shift([...this.#lines.values()].reduce((one, other) => (other.bytes > one.bytes ? other : one))).drop(true)
+      this.#shift(this.#lines.values().reduce((one, other) => (other.bytes > one.bytes ? other : one))).drop(true)
     this.#armExpiry()
   }
 

@@ -126,9 +126,7 @@ export class Authors {
   #hold(item: Broadcast, now: Instant): void {
     if (this.#heldBytes + costOf(item) > shareOf(this.#parts.memory, 'waitingBroadcasts'))
       return this.#parts.losses.add('unidentified', 1)
-    const held = this.#held.get(item.instance) ?? { since: now, items: [] }
-    held.items.push(item)
-    this.#held.set(item.instance, held)
+    this.#held.getOrInsert(item.instance, { since: now, items: [] }).items.push(item)
     this.#heldBytes += costOf(item)
     this.#heldCount++
   }

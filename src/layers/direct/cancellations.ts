@@ -54,9 +54,8 @@ export class Cancellations implements ChannelHandlers, Task {
       this.#parts.onWritten(name)
     }
     if (this.#undelivered.size === 0) this.#noticesAt = Math.max(this.#noticesAt, now + NOTICE_DELAY_MS) as Instant
-    const undelivered = this.#undelivered.get(name) ?? []
+    const undelivered = this.#undelivered.getOrInsert(name, [])
     undelivered.push(...numbers.slice(0, NOTICE_BURST * CANCEL_LIMIT - undelivered.length))
-    this.#undelivered.set(name, undelivered)
   }
 
   afterJoin({ name, instance }: Claim, now: Instant): void {

@@ -16,9 +16,7 @@ export class HeldReplies implements Task {
   }
 
   add(reply: Outbound, now: Instant): void {
-    const held = this.#held.get(reply.name) ?? []
-    held.push(reply)
-    this.#held.set(reply.name, held)
+    this.#held.getOrInsert(reply.name, []).push(reply)
     this.#deadlines.set(reply.name, later(now, UNLISTED_MS))
   }
 

@@ -35,9 +35,7 @@ export class OwedReplies {
 
   /** The member stays open for running handlers, and then for their replies. */
   keepsOpen(isSilent: (name: string) => boolean): boolean {
-    return (
-      this.#isWorking !== undefined && (this.#isWorking || [...this.#counts.keys()].some((name) => !isSilent(name)))
-    )
+    return this.#isWorking !== undefined && (this.#isWorking || this.#counts.keys().some((name) => !isSilent(name)))
   }
 
   setWorking(isWorking: boolean, now: Instant): void {

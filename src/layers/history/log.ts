@@ -139,7 +139,7 @@ function largestClass<Key, Entry extends LogEntry>(entries: ReadonlyMap<Key, Ent
     const name = classOf(keyed[1].incident)
     if (classes.get(name)?.push(keyed) === undefined) classes.set(name, [keyed])
   }
-  return [...classes.values()].reduce((largest, each) => (each.length > largest.length ? each : largest))
+  return classes.values().reduce((largest, each) => (each.length > largest.length ? each : largest))
 }
 
 /** The last removal of each member that has several. Without it, an earlier one would pass for the member's present state. */

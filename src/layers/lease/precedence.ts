@@ -23,7 +23,7 @@ export class Precedence {
   }
 
   mustYield(now: number): boolean {
-    return !this.hasJob && [...this.#wantedUntil.values()].some((until) => now < until)
+    return !this.hasJob && this.#wantedUntil.values().some((until) => now < until)
   }
 
   /** A reply counts even after its ballot, since the slowest voter may be the only one that knows. */

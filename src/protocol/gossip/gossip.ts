@@ -207,7 +207,7 @@ export class Gossip {
   /** One packet per address and token. What does not fit waits for another token, behind the other addresses. */
   #sendAnswer(answers: Map<string, Answer>, key: string, answer: Answer): void {
     const entries: Entry[] = []
-    const urgent = [...answer.names].filter((name) => !answer.pushed.has(name))
+    const urgent = answer.names.difference(answer.pushed)
     for (const name of [...urgent, ...answer.pushed]) {
       const entry = this.#parts.members.get(name)
       if (entry !== undefined) entries.push(entry)
@@ -222,12 +222,8 @@ export class Gossip {
 
 function tell(answers: Map<string, Answer>, to: Address, name: string, target: string | undefined, isPush = false): void {
   const key = addressText(to)
-  let answer = answers.get(key)
-  if (answer === undefined) {
-    if (answers.size >= ANSWER_LIMIT) return
-    answer = { to, target, names: new Set(), pushed: new Set() }
-    answers.set(key, answer)
-  }
+  if (!answers.has(key) && answers.size >= ANSWER_LIMIT) return
+  const answer = answers.getOrInsertComputed(key, () => ({ to, target, names: new Set(), pushed: new Set() }))
   answer.target ??= target
   if (!isPush) answer.pushed.delete(name)
   if (answer.names.has(name) || answer.names.size >= ANSWER_NAMES_LIMIT) return

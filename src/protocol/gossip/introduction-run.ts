@@ -215,9 +215,9 @@ export class IntroductionRun {
     const sentBy = now - settings.requestTimeoutMs - budget.graceMs
     return (
       !this.#isLossy &&
-      [...this.#recipients.values()].every(
-        ({ unvalidated, firstSentAt }) => unvalidated !== undefined && firstSentAt <= sentBy,
-      )
+      this.#recipients
+        .values()
+        .every(({ unvalidated, firstSentAt }) => unvalidated !== undefined && firstSentAt <= sentBy)
     )
   }
 

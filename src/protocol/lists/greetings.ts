@@ -158,7 +158,7 @@ export class Greetings {
 
   /** Whether a member that is no seed has been asked for its list. */
   get awaitsList(): boolean {
-    return [...this.#greetings.values()].some(({ ofSeed, purpose }) => !ofSeed && purpose === 'join')
+    return this.#greetings.values().some(({ ofSeed, purpose }) => !ofSeed && purpose === 'join')
   }
 
   /** True while this member knows of nobody else and all that its seeds stand for is itself. Asking them anew does not change that. */
@@ -252,7 +252,7 @@ export class Greetings {
     this.repairs.restartGap(now)
     this.#parts.mergeList(findings, { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 }, occasion, now)
     if (purpose === 'repair') this.repairs.onRepaired(this.#partner.digest, now)
-    const longer = [...this.#greetings.values()].find((greeting) => this.#offersLongerList(greeting))
+    const longer = this.#greetings.values().find((greeting) => this.#offersLongerList(greeting))
     if (longer !== undefined) this.#converse(longer, now)
     return true
   }
@@ -377,7 +377,7 @@ export class Greetings {
   /** Its source gives the list too slowly, and another is ready to give it. */
   #isOutpaced({ startedAt, partner }: Session, now: Instant): boolean {
     if (now - startedAt < LIST_PATIENCE * this.#parts.settings.requestTimeoutMs) return false
-    return [...this.#greetings.values()].some(({ state, address }) => state === 'answered' && !sameAddress(address, partner.address))
+    return this.#greetings.values().some(({ state, address }) => state === 'answered' && !sameAddress(address, partner.address))
   }
 
   /** Its successor does not accept the cookie, and the retries would hold up other repairs. */
@@ -410,7 +410,7 @@ export class Greetings {
     if (this.isSettled && !this.isBack(now)) return
     // Unless it was a seed's address, and is not any more.
     if (greeting !== undefined) this.#begin(greeting.address, 'join', now, { ...greeting, attempts: 0, wanted: true })
-    const other = [...this.#greetings.values()].find((greeting) => greeting.state === 'answered')
+    const other = this.#greetings.values().find((greeting) => greeting.state === 'answered')
     if (other !== undefined) this.#converse(other, now)
   }
 }

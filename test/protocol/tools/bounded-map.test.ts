@@ -8,6 +8,17 @@ describe('A bounded map', () => {
     expect([...map.set('c', 4).keys()]).toEqual(['b', 'c'])
   })
 
+  it.each([
+    ['getOrInsert', (map, key) => map.getOrInsert(key, key.toUpperCase())],
+    ['getOrInsertComputed', (map, key) => map.getOrInsertComputed(key, (given) => given.toUpperCase())],
+  ])('keeps its bound under %s', (_, insert) => {
+    const onEvict = vi.fn()
+    const map = new BoundedMap<string, string>(2, onEvict).set('a', 'old')
+    expect(['a', 'b', 'c'].map((key) => insert(map, key))).toEqual(['old', 'B', 'C'])
+    expect([...map.keys()]).toEqual(['b', 'c'])
+    expect(onEvict.mock.calls).toEqual([['old', 'a']])
+  })
+
   it('reports an eviction after the removal, and reports no other removal', () => {
     const onEvict = vi.fn((value: number, key: string): unknown => [value, key, [...map.keys()]])
     const map = new BoundedMap<string, number>(1, onEvict)
