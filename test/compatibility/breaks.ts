@@ -19,20 +19,7 @@ export interface Break {
 export const BROKEN_EXAMPLES: readonly Break[] = []
 
 /** `contract.release.test.ts` runs them. */
-export const BROKEN_CONTRACT: readonly Break[] = [
-  {
-    step: 'An error that a method throws as an answer needs `expose: true`',
-    file: 'test/contract/methods.ts',
-    before: "{ code: 'SOLD_OUT' })",
-    now: "{ code: 'SOLD_OUT', expose: true })",
-  },
-  {
-    step: "`send()` to the member's own name delivers the message",
-    file: 'test/contract/messages.ts',
-    before: /^ *expect\(\(\) => a\.send\('a', 1\)\)\.toThrow.*$/m,
-    now: '',
-  },
-]
+export const BROKEN_CONTRACT: readonly Break[] = []
 
 /** Edits a copy of the last release's files. */
 export function applySteps(root: string, breaks: readonly Break[]): void {

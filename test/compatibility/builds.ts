@@ -8,7 +8,7 @@ import { ROOT } from '../repository.ts'
 import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
 
 const COMMITS = {
-  '0.17': '6927aa1a481b866d01fd1f592f5dcf8674328ce5',
+  '0.18': '0c5ed44cb403a074127dd78a8dbf1b35be3c188b',
 } as const
 
 export type Release = keyof typeof COMMITS

@@ -3,7 +3,7 @@
  *
  * Some are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts and next.ts listen on every
  * interface, and workers.ts and discover.ts need fixed ports. deploy/service.ts runs simulated. Those in integrations/,
- * postgres/, redis/, tickets/ and typed/ need other packages, and do not run here.
+ * objects/, postgres/, redis/, tickets/ and typed/ need other packages, and do not run here.
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -57,6 +57,7 @@ const PROGRAMS = {
   'guide/faults.js': /^m0 removes m2 \(failed\)\nm0 removes m3 \(left\)\n$/,
   'guide/features.js': /1 entry, 2 copies, 1 candidate\nowner: \w+ oldest: worker/,
   'guide/follow.js': /(?:join m[12]\n){2}leave m2 failed\n/,
+  'guide/handlers.mjs': /m1 has followed the split and the heal/,
   'guide/hello-test.mjs': /pass 1\n/,
   'guide/http.js': /hello from m1\nTimeoutError/,
   'guide/indirect.js': /^api-2 is fine\napi-1 is cut off\n$/,
@@ -64,6 +65,7 @@ const PROGRAMS = {
   'guide/link.js': /m1 replies pong[^]*m0 lists 3 members/,
   'guide/members.js': /join worker \{ http: 8080 \}\n2 members\nleave worker left/,
   'guide/no-call-fails.mjs': /^$/,
+  'guide/objects.js': /bob has seat 2\neve is refused: the room is full\n\[ 'ada', 'bob' \]/,
   'guide/options.js': /api-1 will use port 7001\nROLLCALL_OPTIONS/,
   'guide/partial-partition.js': /converged: true, state: 'alive', indirect: true/,
   'guide/partition-events.js': /m0 removes m2 \(failed\)[^]*m0 adds m2/,
@@ -104,7 +106,7 @@ beforeAll(() => {
   shortenSearches()
   // The guide has the reader make this fix, without which the test fails.
   rewrite(join(project, 'examples/guide/hello.mjs'), 'run(fetchName)', 'run(fetchName, { retry: true })')
-  // Node 20 needs the built files.
+  // These name their siblings' sources, which are not beside the compiled files.
   for (const file of ['faults-test.js', 'shop.sim.js'])
     rewrite(join(project, 'dist/examples/roles', file), /\.ts'/g, ".js'")
 })

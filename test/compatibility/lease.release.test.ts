@@ -27,25 +27,24 @@ it.each([
   expect(terms).toBeGreaterThan(60)
 })
 
-it.each([
-  [['b', 'c'], 'x'],
-  [['a'], 'a'],
-  [['x'], 'a'],
-  [['a', 'b', 'c'], 'a'],
-])(`With %j on ${LAST_RELEASE}, where only x has a job, the lease of a ends up with %s`, LIMIT, async (old, last) => {
-  await useReleasedLayer(old)
-  const { sim, names, members } = await startMembers({ members: ['a', 'b', 'c', 'x'] })
-  const options = { voters: ['a', 'b', 'c'], leaseMs: 1000 }
-  const leases = members.map((member, index) =>
-    member.lease('job', { ...options, candidate: index === 0 && undefined }),
-  )
-  const holders = () => names.filter((_, index) => leases[index].token !== undefined)
-  sim.always('at most one holder', () => holders().length <= 1)
-  await sim.runUntil(() => holders().length === 1)
-  void leases[3].release()
-  leases[3] = members[3].lease('job', options).on('gain', () => {})
-  sim.network({ latencyMs: [1, 20], loss: 0.05, duplication: 0.1 })
-  await sim.run(20_000)
-  const terms = members.reduce((sum, member) => sum + member.stats().leases.job.terms, 0)
-  expect([holders(), terms]).toEqual([[last], last === 'a' ? 1 : 2])
-})
+it.each([[['b', 'c']], [['a']], [['x']], [['a', 'b', 'c']]])(
+  `With %j on ${LAST_RELEASE}, the lease goes from a to x, which alone has a job`,
+  LIMIT,
+  async (old) => {
+    await useReleasedLayer(old)
+    const { sim, names, members } = await startMembers({ members: ['a', 'b', 'c', 'x'] })
+    const options = { voters: ['a', 'b', 'c'], leaseMs: 1000 }
+    const leases = members.map((member, index) =>
+      member.lease('job', { ...options, candidate: index === 0 && undefined }),
+    )
+    const holders = () => names.filter((_, index) => leases[index].token !== undefined)
+    sim.always('at most one holder', () => holders().length <= 1)
+    await sim.runUntil(() => holders().length === 1)
+    void leases[3].release()
+    leases[3] = members[3].lease('job', options).on('gain', () => {})
+    sim.network({ latencyMs: [1, 20], loss: 0.05, duplication: 0.1 })
+    await sim.run(20_000)
+    const terms = members.reduce((sum, member) => sum + member.stats().leases.job.terms, 0)
+    expect([holders(), terms]).toEqual([['x'], 2])
+  },
+)

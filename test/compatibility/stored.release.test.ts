@@ -11,9 +11,11 @@ import {
   ROLLOUT_SWARM,
   SECRET,
   SERVICE_SWARM,
+  SHARED_SWARM,
   SLOW_SWARM,
   SWARM,
 } from './stored/inputs.ts'
+import { enterRooms, type Rows } from './stored/rows.ts'
 import { saved, simulate } from './stored/simulator.ts'
 
 /** Swarms in two parts. `second` is the command that wrote the second part. */
@@ -42,6 +44,12 @@ const MERGED = [
     second: `${SLOW_SWARM} --seeds 3..4`,
     // Its calls send no request that could be delayed, so this build reports the swarm as not proven.
     status: 5,
+    expected: { worlds: 4 },
+  },
+  {
+    title: 'partitions beside a backend',
+    name: 'shared',
+    second: `${SHARED_SWARM} --seeds 3..4`,
     expected: { worlds: 4 },
   },
 ]
@@ -192,5 +200,25 @@ describe.each(ARCHIVED)('What %s stored opens in this build:', LIMIT, (release) 
     expect(JSON.stringify(files)).not.toContain(SECRET.SHOP_TOKEN)
     const { json: now } = await simulate(`run --scenario ${path(file)} --service secret.mjs`, 1)
     expect(now.report.outcome).toMatchObject({ ok: false, checker: examined.outcome.checker })
+  })
+
+  if (!('rows.json' in files)) return
+
+  it.concurrent('a scenario whose partition shares a host, which replays', async () => {
+    const { json: now } = await simulate(`run --scenario ${path('shared.json')}`)
+    expect(now).toMatchObject({ scenario: json('shared-run.json').scenario, report: { outcome: { ok: true } } })
+    expect(now.scenario.steps[0]).toMatchObject({ do: 'partition', shared: ['m3'] })
+  })
+
+  it.concurrent.each([false, true])('rows of objects, which take one more write (saves twice: %s)', async (twice) => {
+    const [before, rows]: Rows[] = [json('rows.json'), json('rows.json')]
+    const keys = Object.keys(before)
+    const expected = keys.map((key) => [...JSON.parse(before[key].json), 'eve'])
+    expect(keys).toHaveLength(4)
+    expect(await enterRooms('current', rows, keys, 'eve', twice)).toEqual(expected)
+    expect(keys.map((key) => JSON.parse(rows[key].json))).toEqual(expected)
+    // A running member of that release looks for its own entry there, after a refused save.
+    for (const key of keys)
+      expect(rows[key].version.split(' ').slice(2), key).toEqual(before[key].version.split(' ').slice(1, 8))
   })
 })

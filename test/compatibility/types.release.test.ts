@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { errorsIn } from './compiler.ts'
 import { LAST_RELEASE, LIMIT, load, rootOf, type Version } from './releases.ts'
 
-const ENTRIES = ['.', './sim', './sim/arbitraries', './sim/backends', './socket.io']
+const ENTRIES = ['.', './objects', './sim', './sim/arbitraries', './sim/backends', './socket.io']
 
 /** The types of the last release that the changelog lists under "Removed". */
 const REMOVED_TYPES: readonly string[] = []
@@ -20,11 +20,17 @@ const TYPE_ARGUMENTS = {
   LeaveHandler: '<unknown>',
   MemberFilter: '<unknown>',
   MembersTest: '<unknown>',
+  ObjectMethod: '<unknown, unknown>',
+  Objects: '<object>',
+  ObjectsOptions: '<object>',
+  ObjectStore: '<object>',
   ObserverOptions: '<unknown, unknown, unknown>',
   OptionsWithKeySource: '<unknown>',
   OwnersOptions: '<unknown>',
   Reply: '<unknown>',
+  StoredObject: '<object>',
   SuspectHandler: '<unknown>',
+  Synchronous: '<unknown>',
   TestedCluster: '<unknown, 1, 2, 3>',
   TextFor: '<number>',
   UncheckedOptions: '<unknown, unknown, unknown>',

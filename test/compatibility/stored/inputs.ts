@@ -7,6 +7,7 @@ export const SERVICE_SWARM = `${SWARM} --service service.mjs`
 export const ROLLOUT_SWARM = 'swarm --workers 1 --replays 0 --service rollout.mjs'
 export const FIREWALL_SWARM = 'swarm --workers 1 --replays 0 --service firewall.mjs'
 export const SLOW_SWARM = 'swarm --workers 1 --replays 0 --service slow.mjs'
+export const SHARED_SWARM = 'swarm --workers 1 --replays 0 --service shared.mjs'
 export const FAILING_SWARM = 'swarm --workers 1 --replays 0 --service failing.mjs'
 export const SECRET_SWARM = 'swarm --workers 1 --replays 0 --service secret.mjs'
 
@@ -26,6 +27,8 @@ const MODULES = {
     "export default { service() {}, members: 2, faults: ['pause'], calls: [process.env.SHOP_TOKEN], call: (_, token) => token === process.env.SHOP_TOKEN, finally: { 'no call has the token': (_, calls) => calls.every(({ answer }) => !answer) } }",
   'backend.mjs':
     "export default { service() {}, backends: { store: { entry: new URL('store.mjs', import.meta.url) } } }",
+  'shared.mjs':
+    "export default { service() {}, members: 3, faults: ['partition'], backends: { store: { entry: new URL('store.mjs', import.meta.url) } } }",
   'store.mjs': "import { createServer } from 'node:net'; createServer().listen(6379)",
 }
 

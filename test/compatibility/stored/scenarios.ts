@@ -108,4 +108,5 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
   },
   failover: { write: withBackend('failover', 'silent-failover'), replays: ['"failover"', '"silent"'] },
   'proxied-failover': { write: withBackend('failover'), replays: ['"proxied"'] },
+  shared: { write: withBackend('partition'), replays: ['"shared"'] },
 }

@@ -6,6 +6,7 @@
  * Run it once for a new release, after adding its commit to `builds.ts` and its new kinds here or to `scenarios.ts`.
  * The archive also has what the release printed for some files, so that the tests need no build of it.
  */
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,10 +22,12 @@ import {
   SECRET,
   SECRET_SWARM,
   SERVICE_SWARM,
+  SHARED_SWARM,
   SLOW_SWARM,
   SWARM,
   writeInputs,
 } from './inputs.ts'
+import { enterRooms, type Rows } from './rows.ts'
 import { SCENARIO_KINDS } from './scenarios.ts'
 
 const FAILED = 1
@@ -49,6 +52,10 @@ const OUTPUTS: readonly (readonly [file: string, command: string, status?: numbe
   ['slow-1.json', `${SLOW_SWARM} --seeds 1..2`, NOT_PROVEN],
   ['slow-2.json', `${SLOW_SWARM} --seeds 3..4`, NOT_PROVEN],
   ['slow-merged.json', 'merge slow-1.json slow-2.json', NOT_PROVEN],
+  ['shared-1.json', `${SHARED_SWARM} --seeds 1..2`],
+  ['shared-2.json', `${SHARED_SWARM} --seeds 3..4`],
+  ['shared-merged.json', 'merge shared-1.json shared-2.json'],
+  ['shared-run.json', 'run --members 4 --partition m0@2s..20s,shared=m3 --save shared.json'],
 ]
 
 function scenarios(): Files {
@@ -73,7 +80,8 @@ async function outputs(folder: string): Promise<Files> {
     files[file] = await simulate(folder, command, status)
     writeFileSync(join(folder, file), files[file])
   }
-  return { ...files, 'saved.json': readFileSync(join(folder, 'saved.json'), 'utf8') }
+  for (const file of ['saved.json', 'shared.json']) files[file] = readFileSync(join(folder, file), 'utf8')
+  return files
 }
 
 /** The result of a swarm that fails, and the scenarios that it saves in `out`. */
@@ -105,13 +113,23 @@ async function savedPeers(folder: string): Promise<Files> {
   return { 'peers.json': readFileSync(seedsFile, 'utf8') }
 }
 
+/** Objects with each form of version. Their keys say who has written them. */
+async function objectRows(): Promise<Files> {
+  const rows: Rows = { 'after a migration': { json: '["imported"]', version: '1' } }
+  await enterRooms(LAST_RELEASE, rows, ['one member', 'after a migration', 'another program'], 'ada')
+  for (let writer = 1; writer <= 10; writer++) await enterRooms(LAST_RELEASE, rows, ['ten members'], `player ${writer}`)
+  const edited = rows['another program']!
+  edited.version = randomUUID() + edited.version.slice(36)
+  return { 'rows.json': JSON.stringify(rows) }
+}
+
 const workspace = mkdtempSync(join(tmpdir(), 'rollcall-stored-'))
 try {
   const files = { ...scenarios() }
   writeInputs(workspace)
   writeFileSync(join(workspace, 'triggered.json'), files['triggered/1.json']!)
   Object.assign(process.env, SECRET)
-  Object.assign(files, await outputs(workspace), await keys(), await savedPeers(workspace))
+  Object.assign(files, await outputs(workspace), await keys(), await savedPeers(workspace), await objectRows())
   Object.assign(files, await failure(workspace, FAILING_SWARM, 'failing.json', 'failures'))
   Object.assign(files, await failure(workspace, SECRET_SWARM, 'secret.json', 'secrets'))
   writeArchive(LAST_RELEASE, files)
