@@ -19,7 +19,7 @@ export function answeredChecker(): Checker {
     take(transition, world) {
       if (transition.kind !== 'event' || transition.event !== 'join') return undefined
       const { life, member, atMs } = transition
-      if (!firstJoinMs.has(life)) firstJoinMs.set(life, life.firstMembers.length > 0 ? -Infinity : atMs)
+      firstJoinMs.getOrInsert(life, life.firstMembers.length > 0 ? -Infinity : atMs)
       const isNew = atMs - (firstJoinMs.get(life) as number) <= KNOWN_AFTER * life.settings.probeIntervalMs
       if (life.cluster.state === 'starting' || isNew) return undefined
       const joined = world.lifeOf(member.instance)

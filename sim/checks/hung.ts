@@ -27,7 +27,7 @@ export function hungChecker(): Checker {
       if (transition.kind !== 'claim') return undefined
       const { instance, incarnation } = transition.after
       if (life.hasThread && world.lifeOf(instance) === life)
-        incarnations.set(life, (incarnations.get(life) ?? new Map()).set(incarnation, atMs))
+        incarnations.getOrInsertComputed(life, () => new Map()).set(incarnation, atMs)
       const member = saysHung(transition.after) ? world.lifeOf(instance) : undefined
       if (member === undefined) return undefined
       const sinceMs = incarnations.get(member)?.get(incarnation) ?? member.bornMs

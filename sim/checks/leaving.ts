@@ -27,7 +27,7 @@ export function leavingEventChecker(): Checker {
       const { life, event, member } = transition
       if (member.leaving !== true)
         return shown.get(life)?.has(member.instance) === true ? `${event} no longer shows it as leaving` : undefined
-      shown.set(life, (shown.get(life) ?? new Set<string>()).add(member.instance))
+      shown.getOrInsertComputed(life, () => new Set()).add(member.instance)
       const state = world.lifeOf(member.instance)?.cluster.state
       return state === 'running' ? `${event} shows it as leaving, although it runs` : undefined
     },

@@ -11,11 +11,11 @@ export function onePerAddressChecker(): Checker {
   const predecessors = new WeakMap<WatchedLife, Set<WatchedLife>>()
   const follows = (later: WatchedLife, earlier: WatchedLife): boolean => predecessors.get(later)?.has(earlier) === true
   const advertise = (life: WatchedLife, key: string): void => {
-    const known = advertisers.get(key) ?? new Set()
+    const known = advertisers.getOrInsertComputed(key, () => new Set())
     if (known.has(life)) return
     const ended = [...known].filter(({ running, leaving }) => !running && !leaving)
     predecessors.set(life, new Set([...(predecessors.get(life) ?? []), ...ended]))
-    advertisers.set(key, known.add(life))
+    known.add(life)
   }
   return {
     name: 'story',

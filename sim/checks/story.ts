@@ -27,18 +27,13 @@ export function storyChecker(): Checker {
   const removed = new WeakMap<WatchedLife, Set<string | undefined>>()
   /** When each life first sent each other an ack. Bound: the pairs of lives. */
   const acked = new WeakMap<WatchedLife, WeakMap<WatchedLife, number>>()
-  const storyOf = (life: WatchedLife): Story => {
-    const known = stories.get(life)
-    if (known !== undefined) return known
-    const made = { members: new Map(life.firstMembers.map((member) => [member.name, member])), replaced: undefined, unacked: new Set<string>(), events: 0 }
-    stories.set(life, made)
-    return made
-  }
+  const storyOf = (life: WatchedLife): Story =>
+    stories.getOrInsertComputed(life, () => ({ members: new Map(life.firstMembers.map((member) => [member.name, member])), replaced: undefined, unacked: new Set<string>(), events: 0 }))
   return {
     name: 'story',
     take(transition, world) {
       const { life } = transition
-      if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread) removed.set(life, (removed.get(life) ?? new Set()).add(transition.about))
+      if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread) removed.getOrInsertComputed(life, () => new Set()).add(transition.about)
       if (transition.kind === 'verdict' && transition.about !== undefined && transition.about !== transition.entry.shown && transition.cause.by === 'packet') {
         const successor = world.lifeOf(transition.claim.instance)
         const isByAck = successor?.host === transition.cause.from && acked.get(successor)?.get(life) === transition.cause.sentMs
@@ -49,7 +44,7 @@ export function storyChecker(): Checker {
       return missingJoin(story, life, transition) ?? wrongEvent(story, transition, world, removed.get(life)) ?? disagreement(story, life, transition.member.name)
     },
     sent(life, { kind, to }, { nowMs }) {
-      if (kind === 'ack' && to !== undefined && acked.get(life)?.has(to) !== true) acked.set(life, (acked.get(life) ?? new WeakMap()).set(to, nowMs))
+      if (kind === 'ack' && to !== undefined) acked.getOrInsertComputed(life, () => new WeakMap()).getOrInsert(to, nowMs)
       return undefined
     },
     quiet({ lives, nowMs }: CheckedWorld) {
@@ -87,7 +82,7 @@ function wrongEvent(story: Story, { life, event, member, reason, atMs }: MemberE
 /** Whether another member is listed at the address of the instance that is held under this name. */
 function isAddressTaken({ members }: Story, { entries }: WatchedLife, name: string): boolean {
   const address = entries.get(name)?.claim.address
-  return [...members.values()].some(({ host, port }) => host === address?.host && port === address.port)
+  return members.values().some(({ host, port }) => host === address?.host && port === address.port)
 }
 
 /** Whether one process has had both instances. */
@@ -128,6 +123,6 @@ function disagreement(story: Story, { cluster, observes }: WatchedLife, name: st
 function difference({ members }: Story, { cluster }: Pick<WatchedLife, 'cluster'>): string | undefined {
   const stranger = cluster.members().find((member) => member.name !== cluster.self.name && members.get(member.name) !== member)
   if (stranger !== undefined) return `members() shows ${stranger.name} in a state that no event reported`
-  const missing = [...members.keys()].find((name) => cluster.member(name) === undefined)
+  const missing = members.keys().find((name) => cluster.member(name) === undefined)
   return missing === undefined ? undefined : `members() lacks ${missing}, although no event said that it left`
 }

@@ -27,13 +27,8 @@ interface Turns {
 
 export function turnChecker(): Checker {
   const turns = new WeakMap<WatchedLife, Turns>()
-  const turnsOf = (life: WatchedLife): Turns => {
-    const known = turns.get(life)
-    if (known !== undefined) return known
-    const made = { intervals: 0, asked: new Map(life.firstMembers.map(({ instance }) => [instance, 0])), ownMs: life.now(), stretch: 1, sweptAt: 0 }
-    turns.set(life, made)
-    return made
-  }
+  const turnsOf = (life: WatchedLife): Turns =>
+    turns.getOrInsertComputed(life, () => ({ intervals: 0, asked: new Map(life.firstMembers.map(({ instance }) => [instance, 0])), ownMs: life.now(), stretch: 1, sweptAt: 0 }))
   return {
     name: 'turn',
     take(transition) {
@@ -43,7 +38,7 @@ export function turnChecker(): Checker {
       const { asked, intervals } = turnsOf(life)
       const { shown } = entry
       if (about !== undefined && (about !== shown || after === 'gone')) asked.delete(about)
-      if (after !== 'gone' && shown !== undefined && !asked.has(shown)) asked.set(shown, intervals)
+      if (after !== 'gone' && shown !== undefined) asked.getOrInsert(shown, intervals)
       return undefined
     },
     sent(life, { kind, to }, world) {

@@ -31,10 +31,9 @@ export interface Campaign {
 /** Runs a campaign, with each player doing one job at a time, and adds the results to the tally. */
 export async function runCampaign({ seeds: [first, last], jobsOf = (seed) => [{ seed }], onSeed, stopAfter, signal }: Campaign, players: readonly Player[], tally: Tally): Promise<void> {
   const isOver = (): boolean => signal?.aborted === true || tally.failures.length >= stopAfter || tally.failures.some(({ isMistake }) => isMistake)
-  let end = (): void => {}
   // A world may take minutes, and neither an interruption nor a failure should wait for the others.
-  const ended = new Promise<void>((resolve) => (end = resolve))
-  signal?.addEventListener('abort', end)
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>()
+  signal?.addEventListener('abort', () => end())
   const forEach = async <Item>(next: () => Item | undefined, act: (player: Player, item: Item) => Promise<void>): Promise<void> => {
     await Promise.race([ended, Promise.all(players.map(async (player) => {
       for (let item = next(); item !== undefined && !isOver(); item = next()) await act(player, item)

@@ -246,7 +246,7 @@ export class Disk {
     const { random } = this.#world
     /** By directory, the changes of its names. */
     const changes = new Map<DiskDirectory, number[]>()
-    for (const { number, names } of this.#names) for (const { directory } of names) changes.set(directory, [...(changes.get(directory) ?? []), number])
+    for (const { number, names } of this.#names) for (const { directory } of names) changes.getOrInsertComputed(directory, () => []).push(number)
     /** By directory, the first change that is lost, and with it all later ones. */
     const lostFrom = new Map<DiskDirectory, number>()
     for (const [directory, numbers] of changes) lostFrom.set(directory, numbers[pickFrom(random)(numbers.length + 1)] ?? Infinity)

@@ -11,10 +11,10 @@ export class IcmpLimit {
   /** Whether the host may send the peer an error now. If so, that takes a token. */
   allows(host: Machine, peer: Machine, nowMs: number): boolean {
     if (host === peer) return true
-    const buckets = this.#fullAtMs.get(host) ?? new Map<Machine, number>()
+    const buckets = this.#fullAtMs.getOrInsertComputed(host, () => new Map())
     const fullAtMs = Math.max(nowMs, buckets.get(peer) ?? nowMs)
     if (fullAtMs - nowMs > (BURST - 1) * INTERVAL_MS) return false
-    this.#fullAtMs.set(host, buckets.set(peer, fullAtMs + INTERVAL_MS))
+    buckets.set(peer, fullAtMs + INTERVAL_MS)
     return true
   }
 }

@@ -11,10 +11,7 @@ export function presentProgram(): SimulatedNode | undefined {
 /** Returns a function that gives each process its own value, created on first use. */
 export function perProcess<State>(create: (node: SimulatedNode) => State): (node: SimulatedNode) => State {
   const states = new WeakMap<SimulatedNode, State>()
-  return (node) => {
-    if (!states.has(node)) states.set(node, create(node))
-    return states.get(node) as State
-  }
+  return (node) => states.getOrInsertComputed(node, create)
 }
 
 /** Replaces a getter for all callers. `read` calls the original. */

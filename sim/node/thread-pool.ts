@@ -15,8 +15,7 @@ export type Callback = (...results: readonly unknown[]) => void
 /** The same for a function that takes a callback. Invalid arguments throw at once, as in Node. */
 export function computeCallingBack(node: SimulatedNode, start: (done: Callback) => void, done: Callback): void {
   let results: readonly unknown[] = []
-  let finish: () => void
-  const work = new Promise<void>((resolve) => (finish = resolve))
+  const { promise: work, resolve: finish } = Promise.withResolvers<void>()
   runHandler(() =>
     start((...given) => {
       results = given

@@ -12,7 +12,7 @@ export function shareEnvironment(): () => void {
   if (searches++ === 0) stops = [onTestFileEnd(restore), checkFileAtReads()]
   for (const name of Object.keys({ ...mainProcess.env, ...process.env })) {
     if (mainProcess.env[name] === process.env[name]) continue
-    if (!originals.has(name)) originals.set(name, mainProcess.env[name])
+    originals.getOrInsert(name, mainProcess.env[name])
     setReal(name, process.env[name])
   }
   return () => {

@@ -184,7 +184,7 @@ export class Standstill {
     const { load } = this.#machine
     const tookMs = (load?.lasts === true ? load.datagramMs : 0) * read.reduce((sum, { count }) => sum + count, 0)
     const hasBacklog = this.#timers.length > 0 || (!isBlocked && this.#news.length > 0)
-    this.#active = isFull || hasBacklog || tookMs > 0 || [...this.#queues].some((queue) => queue.isAwaited)
+    this.#active = isFull || hasBacklog || tookMs > 0 || this.#queues.values().some((queue) => queue.isAwaited)
     if (this.#active) this.#scheduler.schedule(this.#wakeUp, this.#scheduler.nowMs + tookMs)
   }
 

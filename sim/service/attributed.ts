@@ -8,12 +8,8 @@ type Callable = (...given: readonly unknown[]) => unknown
 
 /** Runs code that the test calls on a service, between two runs as within one. */
 export function runWatchedAs<Answer>(owner: CodeOwner, then: () => Answer): Answer {
-  const stop = watchOutside()
-  try {
-    return runAs(owner, then)
-  } finally {
-    stop()
-  }
+  using _watch = watchOutside()
+  return runAs(owner, then)
 }
 
 /**

@@ -83,13 +83,13 @@ export class ErrorRouter {
   }
 
   #ownerOf(promise?: Promise<unknown>): CodeOwner | undefined {
-    return [...this.#watches].find(({ isRunning, ownerOf }) => isRunning && ownerOf(promise))?.ownerOf(promise)
+    return this.#watches.values().find(({ isRunning, ownerOf }) => isRunning && ownerOf(promise))?.ownerOf(promise)
   }
 
   /** For an error that no service in a run has caused. */
   #unowned(event: ErrorEvent, reason: unknown, detail: unknown): void {
     const promise = event === 'unhandledRejection' ? (detail as Promise<unknown>) : undefined
-    const isOfIdleCopy = [...this.#watches].some(({ ownerOf }) => ownerOf(promise))
+    const isOfIdleCopy = this.#watches.values().some(({ ownerOf }) => ownerOf(promise))
     const reports = isOfIdleCopy ? [] : [...this.#watches].flatMap(({ stray }) => stray ?? [])
     for (const report of reports) report(reason)
     if (reports.length === 0) this.#passOn(event, reason, detail)

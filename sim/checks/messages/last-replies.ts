@@ -50,11 +50,11 @@ export function lastRepliesChecker(): Checker {
     if (responder.leaving) route.openMs = world.nowMs
     if (world.nowMs <= untilMs)
       route.linkedMs = areLinked(route, world) ? Math.min(route.linkedMs, world.nowMs) : Infinity
-    const failed = [...owed].find(([, reason]) => reason !== undefined)
+    const failed = owed.entries().find(([, reason]) => reason !== undefined)
     if (failed === undefined || world.nowMs <= untilMs || !hasLeft(responder)) return undefined
 
     // A member that closed early held its work to be done, so it cannot have lacked the time for a transfer.
-    const bytes = [...owed.keys()].reduce((sum, message) => sum + message.bytes, 0)
+    const bytes = owed.keys().reduce((sum, message) => sum + message.bytes, 0)
     const transferMs = route.openMs < untilMs - ROUND_TRIP_MS ? 0 : ROUND_TRIP_MS + bytes / BYTES_PER_MS
     const worksFromMs = Math.max(route.runningMs, route.linkedMs, readyMs(world, responder), readyMs(world, caller))
     owed.clear()
@@ -92,7 +92,7 @@ export function lastRepliesChecker(): Checker {
     },
     end() {
       for (const { from, to, owed } of active) {
-        const [message] = [...owed].find(([, reason]) => reason === undefined) ?? []
+        const [message] = owed.entries().find(([, reason]) => reason === undefined) ?? []
         if (message !== undefined && to.running && hasLeft(from) && !lists(to, from))
           return `${describeMessage(message)} is still open, although ${from.host} left long ago`
       }

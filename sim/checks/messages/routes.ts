@@ -26,9 +26,8 @@ export class Routes<State extends object> {
   }
 
   open(from: WatchedLife, to: WatchedLife): Route & State {
-    const route = this.get(from, to) ?? { from, to, progressMs: -Infinity, ...this.#create(from, to) }
-    this.#routes.set(from, (this.#routes.get(from) ?? new Map()).set(to, route))
-    return route
+    const routes = this.#routes.getOrInsertComputed(from, () => new Map())
+    return routes.getOrInsertComputed(to, () => ({ from, to, progressMs: -Infinity, ...this.#create(from, to) }))
   }
 
   *[Symbol.iterator](): Generator<Route & State> {

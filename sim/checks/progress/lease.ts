@@ -29,7 +29,7 @@ export function leaseProgressChecker(): Checker {
     },
     sample: sampled((world) => {
       for (const [name, { voting, candidates, holders }] of contests) {
-        const isHeld = [...candidates.keys()].some((life) => mayHold(world, life, holders.has(life)))
+        const isHeld = candidates.keys().some((life) => mayHold(world, life, holders.has(life)))
         for (const [candidate, knownMs] of candidates) {
           const sinceMs = isHeld || !hasMajority(world, candidate, voting) ? undefined : (knownMs ?? world.nowMs)
           candidates.set(candidate, sinceMs)

@@ -46,10 +46,10 @@ const hook = createHook({
 })
 
 export function trackResource(owner: CodeOwner, id: number, type: string, resource: object): void {
-  const known = jobs.get(resource) ?? new Map<number, Job>()
+  const known = jobs.getOrInsertComputed(resource, () => new Map())
   if (known.has(id)) return
   const job = new Job(owner, id, type)
-  jobs.set(resource, known.set(id, job))
+  known.set(id, job)
   started?.push(job)
   hook.enable()
 }

@@ -141,14 +141,11 @@ export function warnOfRealTime(host: string, addon: string, type: string): void 
 }
 
 function originOf(type: string): Origin {
-  const key = `${type} ${callLocation()}`
-  let origin = origins.get(key)
-  if (origin === undefined) {
+  return origins.getOrInsertComputed(`${type} ${callLocation()}`, () => {
     const packages = callingPackages()
     const addon = packages.length === 0 ? 'a native addon' : `the native addon of ${describePackages(packages)}`
-    origins.set(key, (origin = { type, addon, kind: 'unknown' }))
-  }
-  return origin
+    return { type, addon, kind: 'unknown' }
+  })
 }
 
 function batchOf({ host }: SimulatedNode): Batch {

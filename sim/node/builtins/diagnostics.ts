@@ -33,7 +33,7 @@ export function patchDiagnostics(): void {
   })
   answer<Channel, [ChannelListener]>(prototype, 'unsubscribe', (node, [listener], channel, original) => {
     const subscriptions = subscriptionsOf(node)
-    const found = [...subscriptions].find((each) => each.channel === channel && each.listener === listener)
+    const found = subscriptions.values().find((each) => each.channel === channel && each.listener === listener)
     if (found !== undefined) subscriptions.delete(found)
     return original(found?.filtered ?? listener)
   })

@@ -66,7 +66,7 @@ function authorOf(method: object): string | undefined {
   // A proxy has no source text.
   if (types.isProxy(method)) return 'A program or the test'
   const text = Function.prototype.toString.call(method)
-  const script = [...scripts.values()].find(({ body, source }) => !source.isOfTest && body.includes(text))
+  const script = scripts.values().find(({ body, source }) => !source.isOfTest && body.includes(text))
   if (script === undefined) return undefined
   const file = script.source.filename
   const name = packageOf(file)

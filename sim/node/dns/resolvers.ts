@@ -59,7 +59,7 @@ export function addressesOf({ host: { process } }: SimulatedNode, name: string):
 
 /** `result` is the records or an error code. */
 function start(node: SimulatedNode, channel: object, query: Query, result: readonly unknown[] | string): number {
-  pending.set(channel, (pending.get(channel) ?? new WeakSet<Query>()).add(query))
+  pending.getOrInsertComputed(channel, () => new WeakSet()).add(query)
   node.soon(() => {
     if (pending.get(channel)?.delete(query) !== true) query.oncomplete('ECANCELLED')
     else if (typeof result === 'string') query.oncomplete(result)

@@ -4,10 +4,7 @@ import { presentNode, type SimulatedNode } from '../answers.ts'
 export function perProcessGlobal(name: string, create: (node: SimulatedNode) => unknown): void {
   let shared: unknown = Reflect.get(globalThis, name)
   const values = new WeakMap<SimulatedNode, unknown>()
-  const valueOn = (node: SimulatedNode): unknown => {
-    if (!values.has(node)) values.set(node, create(node))
-    return values.get(node)
-  }
+  const valueOn = (node: SimulatedNode): unknown => values.getOrInsertComputed(node, create)
   Object.defineProperty(globalThis, name, {
     configurable: true,
     get() {

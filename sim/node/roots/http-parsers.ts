@@ -23,7 +23,7 @@ export function closeParsersAtExit(): void {
   const prototype = parserPrototype()
   if (prototype === undefined) return
   answer<Parser, unknown[]>(prototype, 'initialize', (node, given, parser, original) => {
-    if (!cancellations.has(parser)) cancellations.set(parser, closeAtExit(node, parser))
+    cancellations.getOrInsertComputed(parser, () => closeAtExit(node, parser))
     return original(...given)
   })
   replace(prototype, 'remove', (original, parser, given) => {

@@ -288,12 +288,11 @@ export class UdpHandle implements PortListener {
 }
 
 function handlesOf(node: SimulatedNode): Set<UdpHandle> {
-  const known = boundHandles.get(node)
-  if (known !== undefined) return known
-  const handles = new Set<UdpHandle>()
-  boundHandles.set(node, handles)
-  node.host.process.whenEnded(() => {
-    for (const handle of handles) handle.close()
+  return boundHandles.getOrInsertComputed(node, () => {
+    const handles = new Set<UdpHandle>()
+    node.host.process.whenEnded(() => {
+      for (const handle of handles) handle.close()
+    })
+    return handles
   })
-  return handles
 }

@@ -62,7 +62,7 @@ export class Endings<S, M> {
   /** Whether another process of that name has run since the last check, and did not end by itself. */
   #sharedName(host: string): boolean {
     const sinceMs = this.#checkedMs - UNDER_WAY_MS
-    return [...this.#ranUntilMs].some(([other, untilMs]) => other !== host && untilMs >= sinceMs && this.#nameOf(other) === this.#nameOf(host))
+    return this.#ranUntilMs.entries().some(([other, untilMs]) => other !== host && untilMs >= sinceMs && this.#nameOf(other) === this.#nameOf(host))
   }
 
   #nameOf(host: string): string {

@@ -47,7 +47,7 @@ export function allDownAtMs(scenario: Steps & Pick<Scenario, 'backends'>): numbe
   /** By host: from when it runs. */
   const runsFromMs = new Map(firstHosts(scenario).map((host) => [host, 0]))
   const endedMs = new Map<string, number>()
-  const anyRunsAt = (atMs: number): boolean => [...runsFromMs.values()].some((fromMs) => fromMs <= atMs)
+  const anyRunsAt = (atMs: number): boolean => runsFromMs.values().some((fromMs) => fromMs <= atMs)
   for (const step of timed(scenario)) {
     if (!('host' in step) || scenario.backends?.includes(step.host) === true) continue
     const { host, atMs } = step

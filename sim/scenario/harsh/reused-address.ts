@@ -58,6 +58,6 @@ export function takesUsedAddress(scenario: Scenario): boolean {
   return scenario.steps.some((step) => {
     const givesUp = endsProcess(step) || step.do === 'addresses' || (step.do === 'restart' && step.newAddress === true)
     if (givesUp) owners.delete(step.host)
-    return step.do === 'addresses' && [...owners.values()].some((address) => step.addresses.includes(address))
+    return step.do === 'addresses' && owners.values().some((address) => step.addresses.includes(address))
   })
 }

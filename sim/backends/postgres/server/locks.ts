@@ -90,7 +90,7 @@ export class AdvisoryLocks {
   }
 
   #hold(lock: Lock): void {
-    this.#held.set(lock.key, (this.#held.get(lock.key) ?? new Set<Lock>()).add(lock))
+    this.#held.getOrInsertComputed(lock.key, () => new Set()).add(lock)
   }
 
   #holdersAgainst(lock: Lock): Lock[] {
