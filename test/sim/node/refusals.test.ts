@@ -3,6 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import http from 'node:http'
 import net from 'node:net'
 import { describe, expect, it } from 'vitest'
+import { install } from '../../../sim/node/install.ts'
 import { privateParts } from '../../../sim/node/private-parts.ts'
 import { answersNode, hosts } from './hosts.ts'
 
@@ -55,6 +56,16 @@ it.each(['Bun', 'Deno'])('%s is told that Node is needed, and not which internal
   } finally {
     delete process.versions[runtime.toLowerCase()]
     Object.assign(net.Server.prototype, { _listen2: listen })
+  }
+})
+
+it('An older Node is told to upgrade before anything is patched', () => {
+  const method = Object.getOwnPropertyDescriptor(Map.prototype, 'getOrInsertComputed')
+  Reflect.deleteProperty(Map.prototype, 'getOrInsertComputed')
+  try {
+    expect(install).toThrow('rollcall needs Node 26 or later')
+  } finally {
+    Object.defineProperty(Map.prototype, 'getOrInsertComputed', method)
   }
 })
 
