@@ -83,7 +83,10 @@ export class ErrorRouter {
   }
 
   #ownerOf(promise?: Promise<unknown>): CodeOwner | undefined {
-    return this.#watches.values().find(({ isRunning, ownerOf }) => isRunning && ownerOf(promise))?.ownerOf(promise)
+    return this.#watches
+      .values()
+      .find(({ isRunning, ownerOf }) => isRunning && ownerOf(promise))
+      ?.ownerOf(promise)
   }
 
   /** For an error that no service in a run has caused. */

@@ -1,5 +1,5 @@
 /**
- * Runs an addon's callbacks on the host that asked for them. The async context cannot be relied on: newer versions of Node do not
+ * Runs an addon's callbacks on the host that asked for them. The async context cannot be relied on: Node does not
  * restore it, and many addons call back in an empty one. So the owner is set aside for the callback, and for what that schedules.
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks'

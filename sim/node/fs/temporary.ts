@@ -1,4 +1,4 @@
-/** The relatives of `mkdtemp` in recent versions of Node, built on the simulated functions. */
+/** The relatives of `mkdtemp`, built on the simulated functions. */
 import fs from 'node:fs'
 import { resolve } from 'node:path'
 import { answer, type SimulatedNode } from '../answers.ts'

@@ -59,10 +59,9 @@ export function hasSession(socket: object): boolean {
   })
 }
 
-/** On Node 20, `onread` is a native accessor that looks like a method, and crashes if it is used on the prototype. */
 export function nativeMethods(prototype: object): string[] {
   return Object.getOwnPropertyNames(prototype)
-    .filter((name) => name !== 'constructor' && name !== 'onread')
+    .filter((name) => name !== 'constructor')
     .filter((name) => typeof Object.getOwnPropertyDescriptor(prototype, name)?.value === 'function')
 }
 

@@ -1,8 +1,8 @@
 /**
  * Gives each simulated process fresh ES and CommonJS modules.
  *
- * Node's own loader never frees an ES module, compiles each instance anew, and on some versions reads files asynchronously or needs a
- * flag. This one compiles each file to a function once, loads synchronously, and lets the instances be collected with their process.
+ * Node's own loader never frees an ES module, and compiles each instance again. This one compiles each file to a function once, loads
+ * synchronously, and lets the instances be collected with their process.
  */
 import { fileURLToPath } from 'node:url'
 import type { SimulatedNode } from '../answers.ts'

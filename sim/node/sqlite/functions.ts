@@ -35,14 +35,12 @@ export function sqlFunctions(prepare: (sql: string) => Statement): readonly SqlF
   // Taken before it is patched, since it runs for every row.
   const get = Reflect.get(prepare('SELECT 1'), 'get')
   const builtin = (name: string, args: readonly Value[]): Value => {
-    const key = `${name} ${args.length}`
-    let statement = statements.get(key)
-    if (statement === undefined) {
-      statement = prepare(`SELECT ${name}(${args.map(() => '?').join()}) AS value`)
+    const statement = statements.getOrInsertComputed(`${name} ${args.length}`, () => {
+      const prepared = prepare(`SELECT ${name}(${args.map(() => '?').join()}) AS value`)
       // A number would go back to SQLite as a REAL.
-      statement.setReadBigInts(true)
-      statements.set(key, statement)
-    }
+      prepared.setReadBigInts(true)
+      return prepared
+    })
     return get.call(statement, ...args)['value'] ?? null
   }
   const time = (name: string, base: string): SqlFunction => ({

@@ -33,8 +33,8 @@ export function abortError(signal: AbortSignal | undefined): Error {
 }
 
 function sleep(node: SimulatedNode, [ms, value, options]: Args): Promise<unknown> {
-  const start = (): Promise<unknown> => wait(node, value, options, (done) => new Timeout(node, done, delayOf(node, ms)))
-  return isPlainDelay(ms) ? start() : validateDelay(ms).then(start)
+  if (!isValidDelay(ms)) return realTimeout(ms)
+  return wait(node, value, options, (done) => new Timeout(node, done, delayOf(node, ms)))
 }
 
 function nextIteration(node: SimulatedNode, value?: unknown, options?: TimerOptions): Promise<unknown> {
@@ -68,7 +68,7 @@ function wait(
 
 /** The interval keeps its pace while the consumer is busy, and missed ticks are delivered afterwards. */
 async function* ticks(node: SimulatedNode, [ms, value, options]: Args): AsyncGenerator {
-  if (!isPlainDelay(ms)) await validateDelay(ms)
+  if (!isValidDelay(ms)) await realTimeout(ms)
   const outcome = earlyOutcome(node, options)
   if (outcome !== undefined) return outcome
   const { signal, ref = true } = options ?? {}
@@ -116,15 +116,7 @@ function areValid(options: unknown): boolean {
   return typeof ref === 'boolean' && (signal === undefined || 'aborted' in Object(signal))
 }
 
-function isPlainDelay(ms: unknown): boolean {
+/** Node rejects any other with its own error before it sets a timer. */
+function isValidDelay(ms: unknown): boolean {
   return ms === undefined || typeof ms === 'number'
-}
-
-/** Some Node versions coerce a delay that is no number and others reject it. An aborted signal finds out which without setting a timer. */
-async function validateDelay(ms: number | undefined): Promise<void> {
-  try {
-    await realTimeout(ms, undefined, { signal: AbortSignal.abort() })
-  } catch (error) {
-    if ((error as Error).name !== 'AbortError') throw error
-  }
 }

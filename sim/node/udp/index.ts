@@ -57,7 +57,7 @@ function createSocket(
   const real = state.handle as NonNullable<SocketState['handle']>
   const handle = new UdpHandle(node, options)
   for (const key of Object.getOwnPropertySymbols(real)) Reflect.set(handle, key, Reflect.get(real, key))
-  // Node 20 has read `dns.lookup` by now, and later versions read it for each name.
+  // Node 26.0 has read `dns.lookup` by now, and later releases read it for each name.
   const { lookup } = real
   state.handle = Object.assign(handle, { lookup: (...args: unknown[]) => withOwnLookup(node, () => lookup(...args)) })
   real.close()

@@ -2,7 +2,7 @@ import childProcess from 'node:child_process'
 import crypto from 'node:crypto'
 import fs from 'node:fs'
 import inspector from 'node:inspector'
-import { createRequire, isBuiltin } from 'node:module'
+import { createRequire } from 'node:module'
 import os from 'node:os'
 import { join } from 'node:path'
 import v8 from 'node:v8'
@@ -65,7 +65,7 @@ describe('With rollcall/sim/node', () => {
 
   it.each<Case>([
     ...SPAWNS,
-    ...(isBuiltin('node:sqlite') ? DATABASES : []),
+    ...DATABASES,
     ['a heap snapshot', () => v8.writeHeapSnapshot(fresh)],
     ['a diagnostic report', () => process.report.writeReport(fresh)],
     ['a report setting', () => (process.report.directory = folder)],

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import net from 'node:net'
 import { join } from 'node:path'
+import sqlite from 'node:sqlite'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { ADDITIONS, CHANGES, CONNECTIONS, DAMAGE, type Effect, NEW_THINGS, realPlace, UNSEEN } from './real-effects.ts'
 import { play, Simulation } from '../../../sim/index.ts'
@@ -11,13 +12,11 @@ import { simulatesNode } from '../../../sim/service/node.ts'
 import { answersNode } from '../node/hosts.ts'
 import { project } from '../node/projects.ts'
 
-const sqlite = process.getBuiltinModule('node:sqlite')
-
 let place: Awaited<ReturnType<typeof realPlace>>
 const folder = project({ data: 'real' }, afterAll)
 fs.mkdirSync(join(folder, 'empty'))
 const databaseFile = join(folder, 'dev.db')
-if (sqlite) new sqlite.DatabaseSync(databaseFile).exec('CREATE TABLE orders (id); INSERT INTO orders VALUES (1)')
+new sqlite.DatabaseSync(databaseFile).exec('CREATE TABLE orders (id); INSERT INTO orders VALUES (1)')
 
 beforeAll(async () => {
   place = await realPlace(folder)
@@ -181,9 +180,9 @@ describe.each([false, true])('With rollcall/sim/node: %s', (hasImport) => {
     place.received.length = 0
   })
 
-  describe.runIf(sqlite?.DatabaseSync.prototype.createTagStore)("A module's SQLite file", () => {
-    const database = sqlite && new sqlite.DatabaseSync(databaseFile)
-    const [clear, count] = ['DELETE FROM orders', 'SELECT count(*) FROM orders'].map((sql) => database?.prepare(sql))
+  describe("A module's SQLite file", () => {
+    const database = new sqlite.DatabaseSync(databaseFile)
+    const [clear, count] = ['DELETE FROM orders', 'SELECT count(*) FROM orders'].map((sql) => database.prepare(sql))
 
     it.each([
       ['exec', () => database.exec('DELETE FROM orders')],

@@ -1,4 +1,4 @@
-/** From Node 24 on, a tick that throws leaves its async context behind, and a connection that is accepted later inherits it. */
+/** A tick that throws leaves its async context behind, and a connection that is accepted later inherits it. */
 import fs from 'node:fs'
 import type net from 'node:net'
 import { join } from 'node:path'

@@ -37,10 +37,8 @@ const CASES: Case[] = [
   ],
   ['terminal-size', 'lib.default().columns', '80', 1],
   ['@sentry/node', '(lib.init({}), lib.isInitialized())', 'true', 1],
+  ['better-sqlite3', "lib(':memory:').prepare('SELECT 7').pluck().get()", '7', 0],
 ]
-// It crashes Node 20, also outside a simulation.
-if (Number.parseInt(process.versions.node, 10) >= 22)
-  CASES.push(['better-sqlite3', "lib(':memory:').prepare('SELECT 7').pluck().get()", '7', 0])
 
 it.each(CASES)(
   'A route that uses %s answers in time, and its run repeats (%#)',

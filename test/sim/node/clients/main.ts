@@ -1,7 +1,7 @@
 /**
  * Checks simulated TLS and HTTP/2 with real client packages. Everything runs in a new network namespace, so it needs root.
  *
- *     node dist/test/sim/node/clients/main.js scenes|search [NODE_VERSION]...
+ *     node dist/test/sim/node/clients/main.js scenes|search
  *
  * - `scenes`: clients observe the same on real and simulated sockets, and simulated ones send no real packet.
  * - `search`: the pool's gRPC recipe passes a whole harsh search, with the same traces in two processes.
@@ -13,7 +13,6 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { output, pack, Project } from '../../../package/packed.ts'
 import { read, ROOT } from '../../../repository.ts'
-import { outputOf, versionOf } from '../../pinned/node-versions.ts'
 import { environmentWithCertificate } from '../tls/certificate.ts'
 
 const GRPC = ['@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1']
@@ -46,7 +45,7 @@ async function search(run: Run): Promise<string> {
   return `${one.hashes.length} traces are equal in two processes\n${one.coverage}`
 }
 
-const [name, ...versions] = process.argv.slice(2)
+const [name] = process.argv.slice(2)
 const check = { scenes, search }[name] ?? assert.fail('Choose scenes or search')
 
 const env = environmentWithCertificate()
@@ -56,12 +55,11 @@ await output(project.folder, 'npm', 'install', ...FLAGS, file, ...GRPC, ...(chec
 cpSync(join(ROOT, 'test/sim/node/clients/programs'), project.folder, { recursive: true })
 for (const each of ['pool-grpc.mjs', 'prices.proto']) project.write(each, read(`examples/integrations/${each}`))
 
-for (const version of versions.length > 0 ? versions : [undefined]) {
-  // Found first, since npx cannot reach a registry from the namespace.
-  const node = version ? (await outputOf(versionOf(version), '--print', 'process.execPath')).trim() : process.execPath
-  const summary = await check(async (program) => {
-    const { stdout } = await promisify(execFile)('unshare', [...ISOLATED, node, program], { cwd: project.folder, env })
-    return JSON.parse(stdout)
+const summary = await check(async (program) => {
+  const { stdout } = await promisify(execFile)('unshare', [...ISOLATED, process.execPath, program], {
+    cwd: project.folder,
+    env,
   })
-  console.log(`Node ${version ?? process.version}: ${summary}`)
-}
+  return JSON.parse(stdout)
+})
+console.log(summary)

@@ -17,7 +17,7 @@ const CLOCKS: Record<string, () => unknown> = {
   'process.uptime': () => process.uptime(),
   'os.uptime': () => os.uptime(),
   'Intl.DateTimeFormat': () => new Intl.DateTimeFormat().format(),
-  ...('Temporal' in globalThis && { 'Temporal.Now': () => Reflect.get(globalThis, 'Temporal').Now.instant() }),
+  'Temporal.Now': () => Temporal.Now.instant(),
 }
 
 const SEARCH = { seed: 1, runs: 1, membersAtMost: 3 }

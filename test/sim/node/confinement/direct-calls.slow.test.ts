@@ -112,7 +112,7 @@ describe('A direct call', () => {
     expect(() => nested.make(Cluster)).toThrow('sim.call()')
   })
 
-  it.runIf('mkdtempDisposableSync' in fs)("removes its host's temporary folder", async () => {
+  it("removes its host's temporary folder", async () => {
     const { sim, nested } = await exporting('folder: fs.mkdtempDisposableSync("a")')
     nested.folder.remove()
     expect(await sim.call('m0', () => fs.existsSync(nested.folder.path))).toBe(false)

@@ -75,7 +75,7 @@ exports.classes = {
   ClientRequest: () => once(new http.ClientRequest(url).end(), 'response'),
   WriteStream: () => once(new fs.WriteStream(fresh).end('a'), 'close'),
   Worker: () => once(new Worker(script, { eval: true }), 'exit'),
-  ...(typeof WebSocket === 'function' && { WebSocket: () => once(new WebSocket(url), 'close') }),
+  WebSocket: () => once(new WebSocket(url), 'close'),
   ...(fs.Utf8Stream && { Utf8Stream: () => new fs.Utf8Stream({ dest: fresh }) }),
 }
 

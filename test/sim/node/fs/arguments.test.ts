@@ -40,7 +40,7 @@ it.each(Object.entries(FORMS))("An invalid path or descriptor gets Node's error 
     }
     return [all, NO_PATHS.map((path) => fs.existsSync(path))]
   }
-  // From Node 24 on, existsSync() warns of such paths.
+  // existsSync() warns of such paths.
   const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue()
   const real = await outcomes().finally(() => warnings.mockRestore())
   await using sim = hosts({ a() {} })

@@ -11,7 +11,7 @@ import { deployed, project } from '../projects.ts'
 
 answersNode()
 
-describe.runIf('glob' in fs)('glob', () => {
+describe('glob', () => {
   it('finds real files', async () => {
     const cwd = project({ a: '', 'inner/b': '' })
     await using sim = hosts({ a() {} })

@@ -208,7 +208,7 @@ describe('Real files', () => {
     expect(await age()).toBe(0)
   })
 
-  it.runIf('Temporal' in globalThis && 'mtimeInstant' in fs.statSync('.'))('have fixed instants', async () => {
+  it.runIf('mtimeInstant' in fs.statSync('.'))('have fixed instants', async () => {
     await using sim = await deployed(project())
     expect(await sim.call('m0', () => String(fs.statSync('entry.cjs').mtimeInstant))).toBe('2025-12-02T00:00:00Z')
   })

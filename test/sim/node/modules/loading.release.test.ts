@@ -55,13 +55,10 @@ it('a rewritten file is read again', async () => {
     expect(await simulate(project, { 'main.mjs': `console.log(${value})` })).toContain(`${value}\n`)
 })
 
-it('TypeScript runs where Node strips types, and is refused elsewhere', async () => {
+it('TypeScript runs without a compiler', async () => {
   using project = new Project()
-  const printed = await simulate(project, { 'main.mts': 'export const n: number = 1; console.log(n)' }).then(
-    String,
-    String,
-  )
-  expect(printed).toMatch(Reflect.get(process.features, 'typescript') ? '1\n,1\n' : 'compile it to JavaScript')
+  const printed = await simulate(project, { 'main.mts': 'export const n: number = 1; console.log(n)' })
+  expect(printed).toEqual(['1\n', '1\n'])
 })
 
 it.each([

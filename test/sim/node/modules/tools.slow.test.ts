@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
-import module from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -55,14 +54,16 @@ it('reports a missing import in watch mode', async () => {
 
 it('does not warn of type stripping, and leaves other warnings on', async () => {
   const { stdout, stderr } = await simulate({ 'entry.mts': `console.log('stripped' as string)` })
-  expect(stdout).toContain('stripTypeScriptTypes' in module ? 'stripped' : 'install tsx')
+  expect(stdout).toContain('stripped')
   expect(stderr).not.toContain('stripTypeScriptTypes')
   expect(stderr).toContain('of the test')
 })
 
 it('runs a program without the permission to start threads', async () => {
-  const flag = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
-  const { stdout, stderr } = await simulate({ 'entry.mjs': `console.log('ran')` }, [flag, '--allow-fs-read=*'])
+  const { stdout, stderr } = await simulate({ 'entry.mjs': `console.log('ran')` }, [
+    '--permission',
+    '--allow-fs-read=*',
+  ])
   expect(stdout.trim(), stderr).toBe('ran')
 })
 

@@ -1,8 +1,8 @@
-/** APIs that only newer versions of Node have, and whose results belong to the host. */
+/** APIs whose results belong to the host. */
 import fs from 'node:fs'
 import module from 'node:module'
+import { DatabaseSync } from 'node:sqlite'
 import util from 'node:util'
-import workerThreads from 'node:worker_threads'
 import { describe, expect, it } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
 
@@ -14,8 +14,8 @@ async function onHost<Result>(use: () => Result, seed: number = 1): Promise<Resu
   return await sim.call('a', use)
 }
 
-describe.runIf(module.isBuiltin('node:sqlite'))('SQLite', () => {
-  const open = () => new (process.getBuiltinModule('node:sqlite').DatabaseSync)(':memory:')
+describe('SQLite', () => {
+  const open = () => new DatabaseSync(':memory:')
   const timestamp = (): string => new Date().toISOString().slice(0, 19).replace('T', ' ')
 
   it.each([
@@ -59,28 +59,25 @@ describe.runIf(module.isBuiltin('node:sqlite'))('SQLite', () => {
   })
 })
 
-it.runIf('locks' in workerThreads)(
-  'A crash frees the web locks of a process and drops its waiting requests',
-  async () => {
-    const granted: number[] = []
-    const hold = (id: number): unknown => navigator.locks.request('job', () => new Promise(() => granted.push(id)))
-    await using sim = hosts({ a: () => void [1, 2].map(hold) })
-    await sim.run(100)
-    sim.crash('a')
-    sim.restart('a')
-    await sim.run(5000)
-    expect(granted).toEqual([1, 1])
-  },
-)
+it('A crash frees the web locks of a process and drops its waiting requests', async () => {
+  const granted: number[] = []
+  const hold = (id: number): unknown => navigator.locks.request('job', () => new Promise(() => granted.push(id)))
+  await using sim = hosts({ a: () => void [1, 2].map(hold) })
+  await sim.run(100)
+  sim.crash('a')
+  sim.restart('a')
+  await sim.run(5000)
+  expect(granted).toEqual([1, 1])
+})
 
-it.runIf('enableCompileCache' in module)('The compile cache stays off', async () => {
+it('The compile cache stays off', async () => {
   const before = module.getCompileCacheDir()
   const results = await onHost(() => [module.enableCompileCache().status, module.flushCompileCache()])
   expect(results).toEqual([module.constants.compileCacheStatus.DISABLED, undefined])
   expect(module.getCompileCacheDir()).toBe(before)
 })
 
-it.runIf('navigator' in globalThis)('A host has one core', async () => {
+it('A host has one core', async () => {
   expect(await onHost(() => navigator.hardwareConcurrency)).toBe(1)
 })
 
@@ -102,10 +99,7 @@ it("readFile fills the caller's buffer if this version of Node does", async () =
   expect(simulated).toEqual(read('package.json'))
 })
 
-it.runIf('sessionStorage' in globalThis)(
-  'A host starts with the items that the test has put in sessionStorage',
-  async () => {
-    sessionStorage.setItem('token', 'x')
-    expect(await onHost(() => sessionStorage.getItem('token')).finally(() => sessionStorage.clear())).toBe('x')
-  },
-)
+it('A host starts with the items that the test has put in sessionStorage', async () => {
+  sessionStorage.setItem('token', 'x')
+  expect(await onHost(() => sessionStorage.getItem('token')).finally(() => sessionStorage.clear())).toBe('x')
+})

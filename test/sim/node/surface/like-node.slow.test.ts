@@ -1,7 +1,5 @@
 /** Each program prints the same in real Node and on two hosts at once. */
 import { spawnSync } from 'node:child_process'
-import { isBuiltin } from 'node:module'
-import workerThreads from 'node:worker_threads'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../../sim/index.ts'
 import { answersNode } from '../hosts.ts'
@@ -66,7 +64,7 @@ describe('Unreferenced work', () => {
   )
 })
 
-describe.runIf('locks' in workerThreads)('Web locks', () => {
+describe('Web locks', () => {
   compare(
     `import { setImmediate as turn } from 'node:timers/promises'; import { locks } from 'node:worker_threads'
     const failed = (error) => log(error.name, error.message)`,
@@ -99,7 +97,7 @@ describe.runIf('locks' in workerThreads)('Web locks', () => {
   )
 })
 
-describe.runIf('sessionStorage' in globalThis)('sessionStorage', () => {
+describe('sessionStorage', () => {
   compare('const s = sessionStorage; log(s.length, s instanceof Storage, s === globalThis.sessionStorage)', {
     'methods and properties': `s.z = 1; s.z = 2; s.setItem('a', null); s.b = {}; s.c = 1; delete s.b; s.removeItem('c')
       log({ ...s }, s.key(0), s.key(9), s.b, s.getItem('b'), 'z' in s); s.clear(); log(s.length); s.setItem('key', 1); log(s.key(0))`,
@@ -107,7 +105,7 @@ describe.runIf('sessionStorage' in globalThis)('sessionStorage', () => {
   })
 })
 
-describe.runIf(isBuiltin('node:sqlite'))('SQLite', () => {
+describe('SQLite', () => {
   compare(
     `import { DatabaseSync } from 'node:sqlite'; const db = new DatabaseSync(':memory:')
     const select = (sql) => attempt(() => db.prepare('SELECT ' + sql).all())`,
@@ -131,7 +129,7 @@ describe.runIf(isBuiltin('node:sqlite'))('SQLite', () => {
   )
 })
 
-describe.runIf('addUncaughtExceptionCaptureCallback' in process)('Uncaught errors', () => {
+describe('Uncaught errors', () => {
   compare('', {
     'added capture callbacks': `for (const n of [1, 2, 3]) process.addUncaughtExceptionCaptureCallback(() => (log(n), n === 2))
       setImmediate(() => { throw new Error() })`,

@@ -1,8 +1,6 @@
 /** Each case runs in a process of its own, because a warning comes only once. */
 import { execFileSync } from 'node:child_process'
-import { isBuiltin } from 'node:module'
 import util from 'node:util'
-import workerThreads from 'node:worker_threads'
 import zlib from 'node:zlib'
 import { expect, it } from 'vitest'
 import { entryFiles } from '../process/programs.ts'
@@ -13,19 +11,15 @@ const SIMULATE_NODE = "import 'rollcall/sim/node'"
 type Use = readonly [api: string, source: string, isAvailable?: boolean]
 const available = (uses: readonly Use[]): Use[] => uses.filter(([, , isAvailable = true]) => isAvailable)
 
-const SIMULATED = available([
-  ['Temporal.Now', 'Temporal.Now.instant(); Temporal.Now.plainDateISO()', 'Temporal' in globalThis],
+const SIMULATED: Use[] = [
+  ['Temporal.Now', 'Temporal.Now.instant(); Temporal.Now.plainDateISO()'],
   ['Intl.DateTimeFormat.format', 'new Intl.DateTimeFormat().format()'],
   ['os.uptime', 'uptime()'],
   ['Performance.mark', "performance.mark('a')"],
-  ['navigator.locks.request', "navigator.locks.request('a', () => {})", 'locks' in workerThreads],
-  ['sessionStorage', 'sessionStorage.length', 'sessionStorage' in globalThis],
-  [
-    'sqlite.DatabaseSync.exec',
-    "new (get('node:sqlite').DatabaseSync)(':memory:').exec('SELECT date()')",
-    isBuiltin('node:sqlite'),
-  ],
-])
+  ['navigator.locks.request', "navigator.locks.request('a', () => {})"],
+  ['sessionStorage', 'sessionStorage.length'],
+  ['sqlite.DatabaseSync.exec', "new (get('node:sqlite').DatabaseSync)(':memory:').exec('SELECT date()')"],
+]
 const UNSIMULATED = available([
   ['vm.createContext', "get('vm').createContext()"],
   ['vm.Script.runInNewContext', "get('vm').runInNewContext('Date.now()')"],

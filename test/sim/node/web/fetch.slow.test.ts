@@ -67,7 +67,7 @@ it.each(['http', 'https'])('TCP keep-alive ends a fetch over %s whose server has
   expect(sim.now / 1000).toBeCloseTo(70, 0)
 })
 
-it.runIf('WebSocket' in globalThis)('TCP keep-alive closes an idle WebSocket only once its server has vanished', async () => {
+it('TCP keep-alive closes an idle WebSocket only once its server has vanished', async () => {
   const accepting = () => http.createServer().listen(80).on('upgrade', ({ headers }, socket) => {
     const accept = createHash('sha1').update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64')
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`)

@@ -83,7 +83,7 @@ it('A FormData upload repeats', async () => {
   expect(await upload()).toEqual(first)
 })
 
-it.runIf('WebSocket' in globalThis).each([
+it.each([
   [0, 2],
   [5, 2],
   [300, 4],

@@ -10,10 +10,7 @@ function upload(send: (url: string) => Promise<Response>): Promise<string> {
     const { 'content-type': type, 'content-length': length } = request.headers
     response.end(`${type} ${Number(length) === body.length} ${String(body)}`)
   })
-  // Only newer versions of Node end a form with a line break.
-  return serving(server, async (url) =>
-    (await (await send(url)).text()).replace(/undici-\d{12}/g, 'boundary').trimEnd(),
-  )
+  return serving(server, async (url) => (await (await send(url)).text()).replace(/undici-\d{12}/g, 'boundary'))
 }
 
 function form(): FormData {

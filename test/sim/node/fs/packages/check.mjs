@@ -37,11 +37,8 @@ const USES = {
   ],
   'libsql in memory': [sqlite('libsql', ':memory:')],
   libsql: [sqlite('libsql', 'a.db'), /a\.db with the native addon @libsql/],
-  // It crashes Node 20, also without rollcall.
-  ...(Number.parseInt(process.versions.node, 10) >= 22 && {
-    'better-sqlite3 in memory': [sqlite('better-sqlite3', ':memory:')],
-    'better-sqlite3': [sqlite('better-sqlite3', 'b.db'), /b\.db with the native addon better-sqlite3/],
-  }),
+  'better-sqlite3 in memory': [sqlite('better-sqlite3', ':memory:')],
+  'better-sqlite3': [sqlite('better-sqlite3', 'b.db'), /b\.db with the native addon better-sqlite3/],
   'classic-level': [
     `const db = new (require('classic-level').ClassicLevel)(process.env.FOLDER)
     await db.put('key', 'done')
