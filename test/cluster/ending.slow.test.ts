@@ -29,7 +29,7 @@ describe('An end from within', () => {
     cluster.lease('billing', { voters: ['a'], store: { load: () => void cluster[end](), save() {} } })
     await expect(cluster.start()).rejects.toMatchObject({ code: 'ROLLCALL_STATE' })
     await cluster.closed
-    expect(listeners()).toEqual(before)
+    await expect.poll(listeners, { timeout: 10_000 }).toEqual(before)
   })
 
   it.each(['leave', 'close'])('refuses askAll() after %s() in its filter', async (end) => {

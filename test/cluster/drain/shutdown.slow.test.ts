@@ -120,11 +120,50 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
       expect(await end()).toEqual({ status: 0, lines: ['up', 'finishing', 'finished'] })
     })
 
-    it('skips the hook, and still leaves, if it is SIGINT', async () => {
-      const { story, until, end } = await signalTwice('SIGINT')
+    it.each([0, 1500])('is one Ctrl-C if a launcher forwards it, while the hook blocks for %i ms', async (blockMs) => {
+      const onShutdown = `async () => {
+        process.kill(process.pid, 'SIGINT')
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${blockMs})
+        await sleep(200)
+        console.log('finished')
+      }`
+      const { end } = await startWorker(`await cluster.start(); process.kill(process.pid, 'SIGINT')`, { onShutdown })
+      expect(await end()).toEqual({ status: 0, lines: ['finished'] })
+    })
+
+    it('skips the hook, and still leaves, if it is a SIGINT after over a second', async () => {
+      const { child, story, until, end } = await signalTwice('SIGINT')
+      const again = setInterval(() => child.kill('SIGINT'), 1200)
+      onTestFinished(() => clearInterval(again))
       expect(await end()).toEqual({ status: 'SIGINT', lines: ['up', 'finishing'] })
       await until(() => story.length === 2)
       expect(story).toEqual(['join', 'left'])
+    })
+  })
+
+  describe.each(['leave', 'close'])("at the end of the program's own %s()", (call) => {
+    const KILL = `process.kill(process.pid, 'SIGTERM')`
+    const BLOCK = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500)'
+
+    it.each([
+      ['just before it', `${KILL}; void cluster.${call}()`],
+      ['just after it', `await cluster.${call}(); ${KILL}`],
+      ['while the event loop is blocked', `await cluster.${call}(); setImmediate(() => { ${KILL}; ${BLOCK} })`],
+    ])('ends the process %s', async (_when, code) => {
+      const { end } = await startWorker(`await cluster.start(); setTimeout(() => {}, 10_000); ${code}`)
+      expect((await end()).status).toBe('SIGTERM')
+    })
+
+    it('does not call the hook of a cluster that has ended', async () => {
+      const code = `await cluster.start(); setTimeout(() => {}, 10_000); await cluster.${call}(); ${KILL}`
+      const { end } = await startWorker(code, { onShutdown: `() => console.log('hook')` })
+      expect(await end()).toEqual({ status: 'SIGTERM', lines: [''] })
+    })
+
+    it('leaves no listener behind', async () => {
+      const count = `console.log(process.listenerCount('SIGTERM') + process.listenerCount('SIGINT'))`
+      const code = `await cluster.start(); await cluster.${call}(); await sleep(1100); await sleep(100); ${count}`
+      expect(await (await startWorker(code)).end()).toEqual({ status: 0, lines: ['0'] })
     })
   })
 

@@ -80,6 +80,17 @@ it('skips the hook at a second SIGINT', async () => {
   expect(sim.process('m1').running).toBe(false)
 })
 
+it('takes a SIGINT within a second of the first for the same one', async () => {
+  const { sim, reasons, untilEnded } = await withHook(() => sleep(5000))
+  for (const waitMs of [0, 999, 3000]) {
+    sim.signal('m1', 'SIGINT')
+    await sim.run(waitMs)
+  }
+  expect(reasons).toEqual([])
+  await untilEnded()
+  expect(sim.process('m1').exitCode).toBe(0)
+})
+
 it('kills a hook at the end of the grace period', async () => {
   const { sim, reasons } = await withHook(() => sleep(60_000))
   sim.carryOut({ do: 'leave', host: 'm1', graceMs: 2000 })
