@@ -69,13 +69,13 @@ const LIFE_CYCLE: Record<string, Call> = {
 }
 
 const MEMBERSHIP: Record<string, Call> = {
-  'Cluster.updateMetadata': { run: (s) => addField(s, 'update'), refused: afterDrain, outlastsEnd: true },
+  'Cluster.updateMetadata': { run: (s) => addField(s, 'update'), refused: whenClosed, outlastsEnd: true },
   'Cluster.updateMetadata with an array': {
     run: ({ cluster }) => cluster.updateMetadata([1]).then(() => Promise.reject(new Error('it has resolved'))),
-    refused: afterDrain,
+    refused: whenClosed,
     fails: ['ROLLCALL_METADATA_TYPE'],
   },
-  'Cluster.setMetadata': { run: (s) => addField(s, 'set'), refused: afterDrain, outlastsEnd: true },
+  'Cluster.setMetadata': { run: (s) => addField(s, 'set'), refused: whenClosed, outlastsEnd: true },
   'Cluster.forget': { run: ({ cluster }) => cluster.forget(BYSTANDER), refused: whenClosed, outlastsEnd: true },
   'Cluster.probe': { run: ({ cluster }) => cluster.probe(PEER) },
   'Cluster.probe of itself': { run: ({ cluster }) => cluster.probe(cluster.self.name) },
@@ -196,7 +196,7 @@ const TOPICS: Record<string, Call> = {
 const PRESENCE: Record<string, Call> = {
   'Presence.set': {
     run: (s) => s.cluster.presence.set('last', s.nextNumber()),
-    refused: (s) => s.observes || afterDrain(s),
+    refused: (s) => s.observes || whenClosed(s),
   },
   'Presence.delete': { run: ({ cluster }) => cluster.presence.delete('first') },
   'Presence.synced': {

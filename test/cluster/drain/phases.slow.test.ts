@@ -6,12 +6,12 @@ import { Town } from '../virtual-clusters.ts'
 
 const never = () => new Promise(() => {})
 
-function phaseOf(cluster) {
+function lifecycleOf(cluster) {
   const state = vi.spyOn(Lifecycle.prototype, 'state', 'get')
   Reflect.get(cluster, 'state')
   const [lifecycle] = state.mock.contexts
   state.mockRestore()
-  return lifecycle.phase
+  return lifecycle
 }
 
 /** Each brings `cluster` into its phase, and calls `act` there. Before `running`, the cluster is its own `target`. */
@@ -86,6 +86,11 @@ const FROM_RUNNING = {
     await town.settled(cluster.close())
     act()
   },
+  async exiting({ town, cluster, act }) {
+    lifecycleOf(cluster).onExiting()
+    await town.settled(cluster.leave())
+    act()
+  },
 }
 
 const worksIf = (hasEffect) => (hasEffect ? 'works' : 'skips')
@@ -157,7 +162,7 @@ async function outcomeIn(phase, call) {
   let reached, outcome, wake
   const later = new Promise((resolve) => (wake = resolve))
   function act() {
-    reached = phaseOf(cluster)
+    reached = lifecycleOf(cluster).phase
     outcome = call({ cluster, target, heard, later }).catch((error) =>
       error.code === 'ROLLCALL_STATE' ? 'throws' : error,
     )
@@ -176,6 +181,6 @@ describe.each(Object.entries(OUTCOMES))('In the phase %s,', (phase, row) => {
   )
 
   it.each(cells)('%s() %s', async (_name, outcome, call) => {
-    expect(await outcomeIn(phase, call)).toBe(outcome)
+    expect(await outcomeIn(phase, call)).toBe(outcome === 'refuses' ? 'throws' : outcome)
   })
 })
