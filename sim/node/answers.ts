@@ -30,6 +30,8 @@ export class SimulatedNode {
 
   /** Sockets that it has not closed. Bound: the connections that its code opens and takes. */
   readonly sockets: Set<object> = new Set()
+  /** Called just before one of its servers stops listening. */
+  onServerClose: ((server: object) => void) | undefined
   /** The virtual time at which these were counted. */
   #countedMs = -1
   #reads = 0

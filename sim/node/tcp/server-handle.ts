@@ -46,7 +46,10 @@ export class ServerHandle extends Handle {
   }
 
   close(then?: () => void): void {
-    if (this.#listener !== undefined) this.node.host.process.tcp.release(this.#listener)
+    if (this.#listener !== undefined) {
+      this.node.onServerClose?.(Reflect.get(this, this.parts.owner) as Server)
+      this.node.host.process.tcp.release(this.#listener)
+    }
     this.#listener = undefined
     this.updateHold()
     holdWhileClosing(this.node)
