@@ -1,5 +1,6 @@
 import { budgetText, type MemoryBudget } from '../../protocol/tools/memory.ts'
 import type { Lifecycle } from '../lifecycle.ts'
+import { refusal } from '../refusal.ts'
 import type { Warn } from '../warn.ts'
 
 const UNHANDLED = {
@@ -56,15 +57,14 @@ export class Losses {
   }
 
   /**
-   * Returns the result of that call. A caller that ignores it gets only the warning, since an unhandled rejection would
+   * Returns the result of that call. A caller that ignores it gets a warning, since an unhandled rejection would
    * end the handlers that still run.
    */
   onTooLate(call: 'publish' | 'broadcast', lifecycle: Pick<Lifecycle, 'error'>): Promise<void> {
     const remedy = 'let callers skip members that are leaving, and stop timers in onShutdown'
-    this.#warn('lost', call, `${call}() has refused a message: this member has announced its leave; ${remedy}`)
-    const refusal = Promise.reject(lifecycle.error(`${call}() can no longer send`))
-    refusal.catch(() => {})
-    return refusal
+    return refusal(lifecycle.error(`${call}() can no longer send`), () =>
+      this.#warn('lost', call, `${call}() has refused a message: this member has announced its leave; ${remedy}`),
+    )
   }
 
   onReplyOverflow(name: string): void {
