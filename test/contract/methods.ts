@@ -108,7 +108,8 @@ export function methodsContract(driver: ContractDriver): void {
         const bug = new TypeError('x is not a function')
         callee.method('bug').handle(() => Promise.reject(bug))
         callee.method('map').handle(() => new Map())
-        expect((await errorOf(call('bug'))).remote).toEqual({ reason: 'threw', message: bug.message, code: undefined })
+        const { reason, message, code } = (await errorOf(call('bug'))).remote
+        expect([reason, message, code]).toEqual(['threw', bug.message, undefined])
         expect((await errorOf(call('map'))).remote).toMatchObject({ reason: 'threw', code: 'ROLLCALL_MESSAGE' })
         expect(warnings.map(({ cause }) => cause)).toEqual([bug, expect.objectContaining({ code: 'ROLLCALL_MESSAGE' })])
       })

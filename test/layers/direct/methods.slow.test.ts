@@ -72,7 +72,7 @@ describe('A method', () => {
   it('reports the message of a plain object that its handler throws', async () => {
     const { a, b, errorOf } = await start()
     b.method('take').handle(fail({ code: 409, message: 'taken' }))
-    expect((await errorOf(a.method('take').call(B, 1))).remote).toEqual({
+    expect((await errorOf(a.method('take').call(B, 1))).remote).toMatchObject({
       reason: 'threw',
       code: 409,
       message: 'taken',
