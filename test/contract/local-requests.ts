@@ -47,7 +47,7 @@ export function localRequestsContract(driver: ContractDriver): void {
         expect(seen).toEqual([1, 2].map((data) => [true, 'ask', data]))
       })
 
-      it('copies and freezes the request and the reply', async () => {
+      it('copies the request and the reply', async () => {
         const { callee, ask } = await start()
         const request = { at: new Date(7), url: new URL('http://localhost/'), bytes: Buffer.of(1), list: [1] }
         let received
@@ -64,11 +64,10 @@ export function localRequestsContract(driver: ContractDriver): void {
         expect(received).toStrictEqual({
           at: new Date(7),
           url: 'http://localhost/',
-          bytes: Uint8Array.of(1),
+          bytes: Buffer.of(1),
           list: [1],
         })
-        expect(reply).toStrictEqual({ bytes: Uint8Array.of(2) })
-        expect([received, received.list, reply].map(Object.isFrozen)).toEqual([true, true, true])
+        expect(reply).toStrictEqual({ bytes: Buffer.of(2) })
       })
 
       it('passes the request and the reply through readMessage', async () => {

@@ -8,6 +8,7 @@ import { cloningPort } from '../runtime/cloning-port.ts'
 import { VirtualWorld } from '../sim/virtual-world.ts'
 import { contextContract } from './context.ts'
 import { contract } from './contract.ts'
+import { dataContract } from './data.ts'
 import { furtherContract } from './edge-cases.ts'
 import { leaseContract } from './lease.ts'
 import { localRequestsContract } from './local-requests.ts'
@@ -96,6 +97,7 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   contract(driver)
   furtherContract(driver)
   messagesContract(driver)
+  dataContract(driver)
   localRequestsContract(driver)
   methodsContract(driver)
   poolContract(driver)

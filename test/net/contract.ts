@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { vi } from 'vitest'
 import { contract } from '../contract/contract.ts'
 import { contextContract } from '../contract/context.ts'
+import { dataContract } from '../contract/data.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
 import { leaseContract } from '../contract/lease.ts'
 import { localRequestsContract } from '../contract/local-requests.ts'
@@ -77,6 +78,7 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   contract(driver)
   furtherContract(driver)
   messagesContract(driver)
+  dataContract(driver)
   localRequestsContract(driver)
   methodsContract(driver)
   poolContract(driver)

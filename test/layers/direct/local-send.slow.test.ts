@@ -12,7 +12,7 @@ describe.each([false, true])('With thread: %s, a message to the member itself', 
     return { sim, members, member, got, name: member.self.name }
   }
 
-  it('arrives in a later turn, as a frozen copy', async () => {
+  it('arrives in a later turn, as a copy', async () => {
     const { sim, member, name, got } = await world()
     const messages = []
     member.on('message', (message) => messages.push(message))
@@ -22,7 +22,7 @@ describe.each([false, true])('With thread: %s, a message to the member itself', 
     await Promise.resolve()
     expect(got).toEqual([])
     await sim.run(5)
-    expect([got, Object.isFrozen(got[0])]).toEqual([[{ id: 7 }], true])
+    expect(got).toEqual([{ id: 7 }])
     expect(messages).toMatchObject([{ how: 'send', from: { name } }])
     expect(member.stats().messaging).toMatchObject({ sent: 1, received: 1 })
   })

@@ -3,6 +3,7 @@ import { plainText } from '../../../sim/simulation/plain-text.ts'
 
 it.each([
   [new Uint8Array([1, 2, 3]), '<3 bytes>'],
+  [Buffer.from('tea'), '<3 bytes>'],
   [new Float32Array(2), '<8 bytes>'],
   [new ArrayBuffer(1), '<1 byte>'],
   [new Map(), '[object Map]'],
