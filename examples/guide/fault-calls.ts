@@ -61,6 +61,7 @@ sim.failover('m2', 0, { silent: true }) // old connections never get a reply aga
 // #region network
 sim.partition(['m0'], ['m1']) // the other hosts are a third side; replaces any earlier partition
 sim.cut(['m2'], ['m3']) // one direction only
+await sim.run(1000)
 sim.heal() // ends all partitions and cuts, or those between the groups that you pass
 sim.reset('m0') // its TCP connections break with ECONNRESET
 sim.on('packet', ({ to }) => (to === 'm2' ? 'hold' : 'pass')) // or 'drop', or { delayMs }
@@ -79,6 +80,7 @@ sim.network({ latencyMs: [5, 20], loss: 0.01, duplication: 0.01, corruption: 0.0
 sim.link('m0', 'm1', { bytesPerSecond: 100_000, queueBytes: 65_536, mtu: 1280 }) // one direction of one link
 sim.link('m1', 'm0', { spikes: { chance: 0.01, ms: 500 }, reordering: { chance: 0.1, byMs: 10 } })
 sim.uplink('m0', { bytesPerSecond: 500_000 }) // one queue for all that m0 sends
+await sim.run(1000)
 sim.network({}) // resets only the options of network(); link() and uplink() each need their own {}
 // #endregion
 
