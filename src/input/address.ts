@@ -1,12 +1,13 @@
 /** Hosts and seeds: harmless decoration is removed, and what the resolver would misread is explained. */
 import { redactCloudQueries } from './cloud-query.ts'
+import { listFileText } from './keys.ts'
 import { listOf, type Normalizer } from './normalize.ts'
 import { unquote } from './text.ts'
 
 const seedEntries = listOf((seed) => seed.replace(/^udp:\/\/([^/]+)\/?$/i, '$1'))
 
 export const seedList: Normalizer = (value) => {
-  const list = redactCloudQueries(value)
+  const list = redactCloudQueries(Array.isArray(value) ? Array.from(value, listFileText) : listFileText(value))
   return seedEntries(Array.isArray(list) ? Array.from(list, withoutUserinfo) : withoutUserinfo(list))
 }
 
@@ -25,7 +26,7 @@ export function withoutUserinfo(value: unknown): unknown {
 
 /** Whether seeds are given as text, or as an array of texts, without any entry. */
 export function isEmptySeedText(value: unknown): boolean {
-  const isText = typeof value === 'string' || (Array.isArray(value) && value.length > 0)
+  const isText = typeof listFileText(value) === 'string' || (Array.isArray(value) && value.length > 0)
   return isText && (seedList(value) as readonly unknown[]).length === 0
 }
 

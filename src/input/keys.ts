@@ -1,13 +1,11 @@
 /** Encryption keys as text, and the files that hold them. */
-import { splitList } from './list.ts'
+import { splitList, withoutSemicolonComments } from './list.ts'
 import { isBytes } from './realm.ts'
 import { decodeText, unquote } from './text.ts'
 
 /** 32 bytes in standard or URL-safe base64. */
 const BASE64 = /^[\w+/-]{43}=?$/
 const HEX = /^(?:0x)?([\da-f]{64})$/i
-/** Elsewhere a semicolon separates entries, but a key that was commented out must never be used. */
-const INI_COMMENT = /^[ \t\ufeff]*;.*/gm
 const COMMENT_START = /^\s*(?:#|;|\/\/)/
 /** The name is shorter than a key, whose padding is also an equals sign. */
 const ASSIGNMENT = /^[ \t\ufeff]*(?:export +)?[A-Z_][A-Z\d_]{0,31}=(?=["']?[\w+/-]{43})/gm
@@ -81,6 +79,11 @@ export function isTextKey(key: unknown): boolean {
   return isBytes(key) && key.some((byte) => byte !== key[0]) && readableText(key) !== undefined
 }
 
+/** The text of a file that holds another list than keys. A raw key in its place stays bytes, which no error message prints. */
+export function listFileText(value: unknown): unknown {
+  return isBytes(value) && (value.length !== 32 || isTextKey(value)) ? decodeText(value) : value
+}
+
 /** Most random bytes are valid UTF-16, so in that encoding only ASCII counts as text. */
 function readableText(bytes: Uint8Array): string | undefined {
   const text = decodeText(bytes)
@@ -88,6 +91,7 @@ function readableText(bytes: Uint8Array): string | undefined {
   return (isUtf16 ? /^[\t\n\r -~]+$/ : /^(?:[\t\n\r]|[^\p{Cc}\ufffd])+$/u).test(text) ? text : undefined
 }
 
+/** Even `;a;b` is a comment here: a key that was commented out must never be used. */
 function splitKeys(text: string): string[] {
-  return splitList(text.replace(INI_COMMENT, '').replace(ASSIGNMENT, '').replaceAll(/#.*/g, ''))
+  return splitList(withoutSemicolonComments(text).replace(ASSIGNMENT, '').replaceAll(/#.*/g, ''))
 }

@@ -106,7 +106,7 @@ describe('Options', () => {
     ['allow', [], 'got []'],
     ['seed', ['a'], 'is not an option, did you mean seeds?; got ["a"]'],
     ['constructor', read, 'is not an option, only '],
-    ['meta', {}, 'did you mean metadata?'],
+    ['meta', {}, 'use metadata'],
     ['tags', {}, ' metadata,'],
   ])('refuse %s where it is %j', (name, value, part) => {
     const problems = problemsOf({ [name]: value })
@@ -216,7 +216,7 @@ describe('Keys in the options', () => {
   })
 
   it.each(['key', 'kyes', 'sealingKeys', 'secret'])('are not printed either where they are called %s, which is no option', (name) => {
-    expect(refusalOf({ [name]: text }).message).toMatch(new RegExp(`\\n {2}${name} is not an option(, did you mean keys\\?|, only [\\w, ]+)$`))
+    expect(refusalOf({ [name]: text }).message).toMatch(new RegExp(`\\n {2}${name} is not an option(, did you mean keys\\?|, only [\\w, ]+|; use keys [^;]+ one\\))$`))
   })
 })
 

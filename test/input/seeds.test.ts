@@ -169,3 +169,59 @@ describe('The credentials of a refused address', () => {
     expect(seedList('a:7001,shop:hunter2@b c #ops@example.com')).toEqual(['a:7001', '***@b', 'c'])
   })
 })
+
+describe('A semicolon at the start of a line', () => {
+  it.each([
+    ['a\n; b is retired\n', ['a']],
+    ['a\r\n\t;b;c\r\nd\r\n', ['a', 'd']],
+    ['\ufeff;b\na', ['a']],
+    [';b\n', []],
+    ['; b is retired; do not use it', []],
+  ])('makes it a comment: %j', (text, seeds) => {
+    expect(seedList(text)).toEqual(seeds)
+    expect(seedList(Buffer.from(text))).toEqual(seeds)
+  })
+
+  it.each([
+    [';a;b', ['a', 'b']],
+    [';a;b\r\n', ['a', 'b']],
+    ['; a; b', ['a', 'b']],
+    [';a', ['a']],
+    ['# from the script\n;a;b\n', ['a', 'b']],
+    ['a;b\nc;', ['a', 'b', 'c']],
+  ])('separates entries in the list that a shell loop has built: %j', (text, seeds) => {
+    expect(seedList(text)).toEqual(seeds)
+  })
+
+  it('allows no block that is commented out', () => {
+    expect(resolveOptions({ allow: '10.0.0.0/8\n;0.0.0.0/0\n' }).allow).toEqual(
+      resolveOptions({ allow: '10.0.0.0/8' }).allow,
+    )
+  })
+})
+
+describe('The bytes of a file', () => {
+  const text = '# seeds\r\n10.0.0.1\r\n10.0.0.2:7001\r\n'
+
+  it.each(['utf8', 'utf16le'] as const)('are read as seeds, in %s with a byte order mark', (encoding) => {
+    const bytes = Buffer.from(`\ufeff${text}`, encoding)
+    for (const seeds of [bytes, [bytes]])
+      expect(resolveOptions({ seeds }).seeds).toEqual(resolveOptions({ seeds: text }).seeds)
+    expect(sampleSeeds(bytes, 0).seeds).toEqual(['10.0.0.1', '10.0.0.2:7001'])
+  })
+
+  it('are read as allow', () => {
+    expect(resolveOptions({ allow: Buffer.from('10.0.0.0/8\n') }).allow).toHaveLength(1)
+    expect(() => resolveOptions({ allow: Buffer.alloc(0) })).toThrow('at least 1')
+  })
+
+  it('count as blank if the file is empty, and not as a first member', () => {
+    expect(resolveOptions({ seeds: Buffer.from('\n') }).omitted.seeds).toBe(true)
+  })
+
+  it('are seeds at the length of a key too, but a raw key is not printed', () => {
+    expect(resolveOptions({ seeds: Buffer.from('10.0.0.1\n'.padEnd(32)) }).seeds).toHaveLength(1)
+    const key = Uint8Array.from({ length: 32 }, (_, index) => 8 * index)
+    expect(() => resolveOptions({ seeds: key })).toThrow(/got "32 bytes"$/)
+  })
+})
