@@ -7,11 +7,10 @@ import { LoopbackPair } from './loopback-pair.ts'
 import { ALLOW_NET, withNetAdvice } from './net-permission.ts'
 import { familyOf } from './own-address.ts'
 import type { RuntimeOptions } from './port.ts'
+import { lacksPort } from './seeds.ts'
 
 /** Key: the system's code. What to do about it. */
 const BIND_FAILURES: Readonly<Record<string, string>> = {
-  EADDRINUSE:
-    ': another process has this port; end it, or set port to another one, or to 0 for any free port. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()',
   EADDRNOTAVAIL:
     ': no interface of this machine has this address; set host to one of its own, and advertise.host to the one that others see',
   EMFILE: ': this process is out of file descriptors; raise its limit (ulimit -n)',
@@ -57,7 +56,7 @@ export async function bind(
   const { advertise, unref } = options
   const open: Open = (host, port) =>
     surroundings.bind({ host, port, unref }, handlers).catch((cause: unknown) => {
-      throw bindError({ host, port }, cause)
+      throw bindError({ host, port }, cause, options)
     })
   const preferred = preferredAddress(hosts, options)
   const other = hosts.every(isLoopback) ? hosts.find((host) => familyOf(host) !== familyOf(preferred)) : undefined
@@ -100,11 +99,28 @@ async function openLoopback(open: Open, preferred: string, other: string, port: 
   }
 }
 
-function bindError({ host, port }: Address, cause: unknown): RollcallError {
+function bindError({ host, port }: Address, cause: unknown, options: RuntimeOptions): RollcallError {
   const reason = reasonOf(cause)
   const isReserved = reason === 'EACCES' && port >= FIRST_UNPRIVILEGED_PORT
-  const remedy = isReserved ? RESERVED_PORT : (BIND_FAILURES[reason] ?? '')
-  return new RollcallError('ROLLCALL_ADDRESS', `${host} port ${port} cannot be bound (${reason})${remedy}`, { cause })
+  const usual = reason === 'EADDRINUSE' ? takenPortRemedy(options) : (BIND_FAILURES[reason] ?? '')
+  const message = `${host} port ${port} cannot be bound (${reason})${isReserved ? RESERVED_PORT : usual}`
+  return new RollcallError('ROLLCALL_ADDRESS', message, { cause })
+}
+
+function takenPortRemedy(options: RuntimeOptions): string {
+  const choice = mayBeSeed(options)
+    ? '. For several workers on one machine, as under node:cluster, use discover in place of port and seeds'
+    : ', or to 0 for any free port'
+  const reload = 'If that process is about to exit, as in a reload, set or raise waitForPredecessorMs in start()'
+  return `: another process has this port; end it, or set port to another one${choice}. ${reload}`
+}
+
+/** Others may look for this member at its port, unless its own seeds show that seeds have another. */
+function mayBeSeed({ seeds, discover, observe, advertise, port }: RuntimeOptions): boolean {
+  if (observe) return false
+  if (seeds === 'dynamic') return true
+  if (seeds.length === 0) return discover === undefined
+  return seeds.some((seed) => seed.isSrv === true || lacksPort(seed) || seed.port === (advertise.port ?? port))
 }
 
 function lacksIpv6(error: unknown): boolean {

@@ -212,7 +212,7 @@ describe('The socket', () => {
   })
 
   it.each([
-    ['EADDRINUSE', 'another process has this port; end it, or set port to another one, or to 0 for any free port. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()'],
+    ['EADDRINUSE', 'another process has this port; end it, or set port to another one. For several workers on one machine, as under node:cluster, use discover in place of port and seeds. If that process is about to exit, as in a reload, set or raise waitForPredecessorMs in start()'],
     ['EACCES', 'this process may not take this port; set port to one above 1023'],
   ])('that cannot be bound ends the start with the reason of the system, %s, and says what to do', async (code, todo) => {
     const cause = systemError(code)

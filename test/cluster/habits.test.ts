@@ -1,0 +1,70 @@
+/** What users write by habit from other libraries works, or is told the fix. */
+import { describe, expect, it } from 'vitest'
+import { Cluster } from '../../src/index.ts'
+import { ORDINARY_KEY } from '../ordinary.ts'
+import { KEY, NO_SEED, OPTIONS, tryStart } from '../runtime/start-table.ts'
+import { FakeSurroundings, systemError } from './fakes.ts'
+
+it.each([
+  ['logger', 'cluster.on("warning"'],
+  ['id', 'use name'],
+  ['node_id', 'use name'],
+  ['tags', 'use metadata'],
+  ['secret', 'use keys'],
+  ['peers', 'use seeds'],
+  ['bindAddr', 'use host'],
+])('The option %s is told its counterpart, without its value or the list of all', (name, advice) => {
+  const create = () => new Cluster({ [name]: 'hunter2' })
+  expect(create).toThrow(`${name} is not an option; `)
+  expect(create).toThrow(advice)
+  expect(create).not.toThrow(/hunter2|suspicionFactor/)
+})
+
+describe('start()', () => {
+  it.each([
+    [{}, KEY, [/has no keys/, /seeds is unset/]],
+    [{ observe: true, host: '0.0.0.0' }, KEY, [/has no keys/, /observer has no seeds/]],
+    [{ host: '0.0.0.0', seeds: 'fd00::1' }, KEY, [/has no keys/, /other address family/]],
+  ])('names all that is missing from %j', async (options, code, problems) => {
+    const { error } = await tryStart(options)
+    expect(error.code).toBe(code)
+    expect(error.message.split('\n').slice(1)).toEqual(problems.map((problem) => expect.stringMatching(problem)))
+  })
+
+  it('names a single problem in one line', async () => {
+    const { error } = await tryStart({ keys: ORDINARY_KEY })
+    expect(error).toMatchObject({ code: NO_SEED, message: expect.stringMatching(/^the option seeds is unset.*$/) })
+  })
+
+  it.each([
+    [{}, false],
+    [{ seeds: [] }, false],
+    [{ seeds: '10.0.0.1:7002, 10.0.0.2:7001' }, false],
+    [{ seeds: 'shop.internal' }, false],
+    [{ seeds: 'srv:shop.internal' }, false],
+    [{ seeds: () => [] }, false],
+    [{ seeds: '10.0.0.1:7002', advertise: { port: 7002 } }, false],
+    [{ seeds: '10.0.0.1:7002' }, true],
+    [{ seeds: '10.0.0.1:7001', observe: true }, true],
+    [{ discover: 'machine', cluster: 'shop' }, true],
+  ])('advises port 0 for a taken port only to a member that is no seed: %j', async (options, isAdvised) => {
+    const surroundings = Object.assign(new FakeSurroundings(), { bindFailure: systemError('EADDRINUSE') })
+    const { message } = await new Cluster({ port: 7001, ...options }, surroundings).start().catch((error) => error)
+    expect(message).toContain('another process has this port')
+    expect(message.includes('0 for any free port')).toBe(isAdvised)
+  })
+})
+
+it('A loop over a cluster is told of events()', async () => {
+  const cluster = new Cluster({}, new FakeSurroundings())
+  await expect(Array.fromAsync(cluster)).rejects.toMatchObject({
+    code: OPTIONS,
+    message: expect.stringContaining('cluster.events()'),
+  })
+})
+
+it('The JSON of a cluster has no internal field, and no key', () => {
+  const json = JSON.stringify(new Cluster({ keys: ORDINARY_KEY }, new FakeSurroundings()))
+  expect(Object.keys(JSON.parse(json))).toEqual(['keys', 'presence'])
+  expect(json).not.toContain(ORDINARY_KEY)
+})
