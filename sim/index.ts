@@ -1,4 +1,6 @@
 /** `rollcall/sim`: the deterministic simulator. */
+import './simulation/node-events.ts'
+
 export { DatagramCodec, type DatagramOptions, type ForgedClaim, type ForgedDatagram, type ForgedUpdate } from './simulation/datagrams.ts'
 export { SimulationError, type SimulationErrorCode } from './kernel/errors.ts'
 export { FAULT_KINDS, type FaultKind } from './kernel/faults.ts'

@@ -68,18 +68,21 @@ export class Trace {
   #first = 0x243f6a88 | 0
   #second = 0x85a308d3 | 0
   readonly #float = new DataView(new ArrayBuffer(8))
+  #watchers: readonly LineHandler[] = []
   /** Undefined if nobody listens: then no line is written. */
   #tell: LineHandler | undefined
   #hostName: (number: number) => string = String
 
-  /** Calls `tell` with a line for each thing that happens from now on. `hostName` gives the name of the host with a number. */
-  watch(tell: LineHandler, hostName: (number: number) => string): void {
-    const before = this.#tell
-    this.#tell = before === undefined ? tell : (line) => {
-      before(line)
-      tell(line)
-    }
+  /** Calls `tell` with a line for each thing that happens, until the returned function is called. `hostName` gives the name of the host with a number. */
+  watch(tell: LineHandler, hostName: (number: number) => string): () => void {
+    this.#setWatchers([...this.#watchers, tell])
     this.#hostName = hostName
+    return () => this.#setWatchers(this.#watchers.filter((other) => other !== tell))
+  }
+
+  #setWatchers(watchers: readonly LineHandler[]): void {
+    this.#watchers = watchers
+    this.#tell = watchers.length === 0 ? undefined : (line) => watchers.forEach((tell) => tell(line))
   }
 
   /** `number` counts the datagrams sent. `from` and `to` are numbers of hosts; `to` is -1 if no host has the address. */

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
+import { TYPED_EVENTS } from './node-events.ts'
 import { LIMIT_MS, output, pack, Project, run } from './packed.ts'
 import {
   ARBITRARIES, BOTH_WAYS, LIFE_IN_COMMONJS, LIFE_IN_ESM, LIFE_OF_ONE, MISTAKES, SIMULATION_IN_COMMONJS, SIMULATION_IN_ESM,
@@ -106,6 +107,8 @@ describe('The types of the installed package', () => {
       'entries.mts': entries.map((path, index) => `export * as entry${index} from 'rollcall${path.slice(1)}'`).join('\n'),
       'use.mts': TYPED_USE,
       'use.cts': TYPED_USE,
+      'events.mts': TYPED_EVENTS,
+      'events.cts': TYPED_EVENTS,
       'simulation.mts': TYPED_SIMULATION,
       'scenarios.mts': TYPED_SCENARIOS,
       ...Object.fromEntries(MISTAKES.map(([, first, second], index) => [mistakeFile(index), `${first}\n${second}\n`])),
@@ -125,12 +128,12 @@ describe('The types of the installed package', () => {
     }
   }, LIMIT_MS)
 
-  it.each(['entries.mts', 'use.mts', 'use.cts', 'simulation.mts', 'scenarios.mts'])('compile in a strict program: %s', (file) => {
+  it.each(['entries.mts', 'use.mts', 'use.cts', 'events.mts', 'events.cts', 'simulation.mts', 'scenarios.mts'])('compile in a strict program: %s', (file) => {
     expect(errors.get(file) ?? []).toEqual([])
   })
 
   it('have no error of their own', () => {
-    expect([...errors].filter(([file]) => !/^(?:use|simulation|scenarios|mistake\d+)\.[cm]?ts$/.test(file))).toEqual([])
+    expect([...errors].filter(([file]) => !/^(?:use|events|simulation|scenarios|mistake\d+)\.[cm]?ts$/.test(file))).toEqual([])
   })
 
   it.each(MISTAKES.map(([what], index) => [what, index] as const))('refuse %s', (_what, index) => {

@@ -68,6 +68,8 @@ function moduleAt(path: string): Module {
     if (augmented !== undefined) {
       const target = { module: resolved(path, augmented), name: merged }
       augmentations.push({ source: path, target, members: members.replaceAll(/^ {4}/gm, '') })
+    } else if (statement.startsWith("declare module 'node:events'")) {
+      // node-events.ts has the program that tests these overloads.
     } else if (name !== undefined) {
       // The declarations of a function with several forms belong together.
       declared.set(name, [declared.get(name) ?? '', statement.replace(/^export /, '').trimEnd()].join('\n').trimStart())

@@ -57,6 +57,7 @@ it('runs a cluster through everything that the contract names', async () => {
   await sim.runUntil(() => sim.converged(), { withinMs: 60_000 })
 
   sim.cut(['m0'], ['m1'])
+  await sim.run(100)
   sim.heal(['m0'], ['m1'])
   sim.pause('m2', 200)
   sim.crash('m3')

@@ -1,11 +1,11 @@
 /** Warns of a direct call whose promise stays pending. If only a host's timer would resolve it, the call uses no API that could tell. */
 import timers from 'node:timers'
 import { promiseHooks } from 'node:v8'
-import { isRunOpen, testActivity } from '../../service/activity.ts'
+import { isPending, isRunOpen, testActivity } from '../../service/activity.ts'
 import { warnOnce } from '../../service/guard/warn.ts'
 import { presentOwner, runHandler } from '../../service/owner.ts'
 import { isCalledByProgram } from './direct.ts'
-import { isPending, REMEDY } from './waiting.ts'
+import { REMEDY } from './waiting.ts'
 
 /** In real time: longer than real work such as a password hash, and shorter than a test runner's timeout. */
 const PATIENCE_MS = 1000

@@ -1,7 +1,6 @@
 /** Warns when a test starts work on a host and then lets no virtual time pass, since it may be waiting for ever. */
 import timers from 'node:timers'
-import { inspect } from 'node:util'
-import { isRunOpen, testActivity } from '../../service/activity.ts'
+import { isPending, isRunOpen, testActivity } from '../../service/activity.ts'
 import { warnOnce } from '../../service/guard/warn.ts'
 import { mainProcess } from '../../service/main-process.ts'
 import { runHandler } from '../../service/owner.ts'
@@ -70,9 +69,4 @@ function forget(): void {
   clearTimeout(timer)
   waits.length = 0
   timer = lastHost = undefined
-}
-
-/** A handler would hide an unhandled rejection. */
-export function isPending(promise: Promise<unknown>): boolean {
-  return /^[^{]*\{\s*<pending>/.test(inspect(promise, { depth: 0, colors: false, customInspect: false }))
 }

@@ -114,3 +114,9 @@ describe('The arguments of a simulation', () => {
     ))
   })
 })
+
+it('A duration as text is told its number', async () => {
+  await using sim = new Simulation({ seed: 1 })
+  await expect(sim.run('30s')).rejects.toThrow('forMs must be a number of milliseconds: write 30000; got "30s"')
+  expect(() => sim.pause('m0', '1.5s')).toThrow('write 1500')
+})

@@ -51,6 +51,7 @@ describe('A fault that does nothing', () => {
     sim.partition(['m0'], [])
     sim.partition(['m0', 'm1'], ['m2'])
     sim.cut(['m0'], sim.hosts)
+    await sim.run(1)
     sim.heal(['m0'], ['m1'])
     sim.heal()
     sim.pause('m2', 0.5)
