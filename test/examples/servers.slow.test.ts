@@ -5,15 +5,10 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ORDINARY_KEY, podNames } from '../ordinary.ts'
-import { blocksIn } from '../readme/programs.ts'
-import { read, ROOT } from '../repository.ts'
+import { ROOT } from '../repository.ts'
 import { answersNode } from '../sim/node/hosts.ts'
-import { entryFiles } from '../sim/node/process/programs.ts'
 
 answersNode()
-const save = entryFiles()
-
-const README_POOL = blocksIn(read('README.md')).find(({ text }) => text.includes('cluster.pool(')).text
 
 /** A server calls one backend of each of its `roles` for a request. */
 const CALLERS = [
@@ -32,7 +27,8 @@ const OTHERS = [
 ].map((path) => ({ path }))
 
 /** Each role has two backends, which pass their responses to `scene.answer`. */
-async function start({ path, entry = join(ROOT, path), roles = [] }) {
+async function start({ path, roles = [] }) {
+  const entry = join(ROOT, path)
   const backends = podNames(2 * roles.length)
   const ports = { HOST: '0.0.0.0', UDP_PORT: '7390', HTTP_PORT: '8080' }
   const names = { NAME: 'server', ROLLCALL_SEEDS: ['server', ...backends].join() }
@@ -75,18 +71,6 @@ async function expectNoBlameFor404(server) {
   expect(scene.received).toBe(5 * server.roles.length)
   expect(Object.values(scene.sim.cluster('server').stats().poolsByName)[0]).toMatchObject({ failures: 0, setAside: 0 })
 }
-
-it("The README's call blames no peer for a 404", async () => {
-  const entry = save(`import { createServer } from 'node:http'
-    import { Cluster } from 'rollcall'
-    const cluster = new Cluster({ seeds: process.env.ROLLCALL_SEEDS, keys: process.env.ROLLCALL_KEY })
-    await cluster.start()
-    createServer(async (_, response) => {
-      ${README_POOL}
-      response.end(text)
-    }).listen(8080)`)
-  await expectNoBlameFor404({ entry, roles: ['any'] })
-})
 
 describe.each(CALLERS)('$path', (server) => {
   it('blames no peer for a 404', () => expectNoBlameFor404(server))

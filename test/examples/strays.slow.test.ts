@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ORDINARY_KEY, podNames } from '../ordinary.ts'
-import { blocksIn } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { entryFiles } from '../sim/node/process/programs.ts'
@@ -29,10 +28,8 @@ const serverOf = (handler: string): string =>
   createServer(async (_, response) => { ${handler}; response.end(text) }).listen(8080)
   await cluster.start()`)
 const BACKEND = serverOf("const text = '5'")
-const README = serverOf(blocksIn(read('README.md')).find(({ text }) => text.includes('cluster.pool(')).text)
 
 it.each([
-  ['the README', [README, BACKEND]],
   ['pool.md', [example('integrations/pool-service.mjs'), BACKEND]],
   ['service.md', ['roles/front.js', 'roles/worker.js', 'roles/worker.js'].map(example)],
   ['the gateway', ['gateway/gateway.js', 'gateway/service.js'].map(example)],

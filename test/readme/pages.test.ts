@@ -1,8 +1,10 @@
 /** What can be checked in the manual without running its programs. */
 import { existsSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseScenario } from '../../sim/scenario/parse.ts'
+import { withoutWarnings } from '../../sim/service/main-process.ts'
 import { read, ROOT } from '../repository.ts'
 import { anchorsOf, linksOf, PAGES } from './pages.ts'
 import { blocksIn, commandOf } from './programs.ts'
@@ -32,6 +34,11 @@ describe.each(PAGES)('%s', (path) => {
   it('quotes only programs or regions of examples/', () => {
     const code = blocksIn(read(path)).filter(({ language }) => language === 'js' || language === 'ts')
     expect(code.filter((block) => commandOf(block) === undefined).map(({ text }) => text)).toEqual([])
+  })
+
+  it('marks only JavaScript as js', () => {
+    const code = blocksIn(read(path)).flatMap(({ language, text }) => (language === 'js' ? text : []))
+    expect(code.map((text) => withoutWarnings(() => stripTypeScriptTypes(text)))).toEqual(code)
   })
 
   it('advises a higher suspicionFactor only for all members', () => {
