@@ -1,10 +1,10 @@
-/** What the first simulation guide says of its examples. readme/picture.release.test.ts records the failure that it shows. */
+/** What the first simulation guides say of their examples. readme/picture.release.test.ts records the failure that they show. */
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
 import { HELLO, runHelloTest } from './hello.ts'
 
-const GUIDE = 'sim/docs/getting-started.md'
+const GUIDE = 'sim/docs/properties.md'
 const [, bug, fix] = /^```diff\n-(.*)\n\+(.*)\n```/m.exec(read(GUIDE))
 const FIXED = HELLO.replace(bug, fix)
 

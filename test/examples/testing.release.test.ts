@@ -1,2 +1,4 @@
-/** What the page on testing shows are tests: they run here. */
+/** The examples that are Vitest files run here. */
+import '../../examples/guide/first-tests.ts'
+import '../../examples/guide/partition-vitest.ts'
 import '../../examples/testing.ts'

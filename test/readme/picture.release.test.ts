@@ -7,7 +7,7 @@ import { HELLO_TEST, runHelloTest } from '../examples/hello.ts'
 import { read, ROOT } from '../repository.ts'
 
 const PICTURE = 'sim/report/picture.svg'
-const GUIDE = 'sim/docs/getting-started.md'
+const GUIDE = 'sim/docs/properties.md'
 
 function expectRecorded(path: string, current: string): void {
   if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, path), current)
@@ -29,7 +29,7 @@ it('The picture in the READMEs is what the simulator draws now', async () => {
   expectRecorded(PICTURE, reportSvg(sim.history))
 })
 
-it('The first simulation guide shows the failure that its test prints, and the picture of its replay', () => {
+it('The guide to property tests shows the failure that its test prints, and the picture of its replay', () => {
   const { status, stdout } = runHelloTest()
   expect(status).toBe(1)
   const [printed = '', replay] = /PropertyError: [^]*?(replay: .*)[^]*?(?=\n +at )/.exec(stdout) ?? []
@@ -43,10 +43,11 @@ it('The first simulation guide shows the failure that its test prints, and the p
     .replaceAll(/(?<=^ +|: )\S.*(rollcall-seed-\d+)-\w+[/\\]/gm, '/tmp/$1-XXXXXX/')
     .replaceAll(/^( +[\d.]+ ms .{130}\S*) .*/gm, '$1 …')
     .split(/\n\n(?=Report: |Seed \d+, at )/)
-  expect(read(GUIDE).match(/```log\n/g)).toHaveLength(parts.length)
+  const [section] = /^## See what happened\n[^]*?^## /m.exec(read(GUIDE))
+  expect(section.match(/```log\n/g)).toHaveLength(parts.length)
   expectRecorded(
     GUIDE,
-    read(GUIDE).replaceAll(/(?<=```log\n)[^]*?(?=```)/g, () => `${parts.shift()}\n`),
+    read(GUIDE).replace(section, () => section.replaceAll(/(?<=```log\n)[^]*?(?=```)/g, () => `${parts.shift()}\n`)),
   )
 
   // A run that fails at its end is repeated with more time, but the report shows the first.
