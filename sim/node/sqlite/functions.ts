@@ -1,6 +1,7 @@
 /** SQLite's time and random functions on a host's clock and seed. An unmodified database does the computing. */
 import { presentNode } from '../answers.ts'
 import { fill } from '../crypto/randomness.ts'
+import { checkLocalTime } from '../process/time-zone.ts'
 
 type Value = null | number | bigint | string | Uint8Array
 
@@ -46,7 +47,11 @@ export function sqlFunctions(prepare: (sql: string) => Statement): readonly SqlF
   const time = (name: string, base: string): SqlFunction => ({
     name,
     deterministic: name === base,
-    call: (...args) => builtin(base, withHostTime(base, args)),
+    call: (...args) => {
+      const modifier = args.find((arg) => typeof arg === 'string' && /^(?:localtime|utc)$/i.test(arg))
+      if (modifier !== undefined) checkLocalTime(`SQLite's modifier '${String(modifier)}'`)
+      return builtin(base, withHostTime(base, args))
+    },
   })
   const random = (name: string): SqlFunction => ({
     name,
