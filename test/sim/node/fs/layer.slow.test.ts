@@ -213,6 +213,23 @@ describe('Real files', () => {
     expect(await sim.call('m0', () => String(fs.statSync('entry.cjs').mtimeInstant))).toBe('2025-12-02T00:00:00Z')
   })
 
+  it.runIf('mtimeInstant' in fs.statSync('.')).each([false, true])(
+    'have the instants of their dates once written, with bigint: %s',
+    async (bigint) => {
+      await using sim = await deployed(project())
+      await sim.run(1150)
+      const times = await sim.call('m0', () => {
+        fs.writeFileSync('state', '')
+        const stats = fs.statSync('state', { bigint })
+        return ['atime', 'mtime', 'ctime', 'birthtime'].flatMap((name) => [
+          stats[name].toISOString(),
+          String(stats[`${name}Instant`]),
+        ])
+      })
+      expect(times).toEqual(Array(4).fill(['2026-01-01T00:00:01.250Z', '2026-01-01T00:00:01.25Z']).flat())
+    },
+  )
+
   it('are listed through symbolic links after an unrelated write', async () => {
     const root = project({ 'routes/own/a': '', 'shared/b': '' })
     fs.symlinkSync(join(root, 'shared'), join(root, 'routes/linked'), 'junction')
