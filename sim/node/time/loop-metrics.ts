@@ -1,6 +1,7 @@
 /** Event-loop utilization and delay in virtual time. Code takes none, so the loop is always idle and is late only when its process stalls. */
 import perfHooks, { type EventLoopUtilization, type RecordableHistogram } from 'node:perf_hooks'
 import { answer, type SimulatedNode } from '../answers.ts'
+import { computePromised } from '../thread-pool.ts'
 import { Timeout } from './timeout.ts'
 import { PERFORMANCE_PROTOTYPE, performanceNow } from './uptime.ts'
 
@@ -16,14 +17,14 @@ export function patchLoopMetrics(): void {
     },
   )
   const lastRecordMs = new WeakMap<object, number>()
-  answer<RecordableHistogram, []>(
-    Object.getPrototypeOf(perfHooks.createHistogram()) as object,
-    'recordDelta',
-    (node, _, histogram) => {
-      const lastMs = lastRecordMs.get(histogram)
-      if (lastMs !== undefined) recordDuration(histogram, node.now() - lastMs)
-      lastRecordMs.set(histogram, node.now())
-    },
+  const recordable = Object.getPrototypeOf(perfHooks.createHistogram()) as object
+  answer<RecordableHistogram, []>(recordable, 'recordDelta', (node, _, histogram) => {
+    const lastMs = lastRecordMs.get(histogram)
+    if (lastMs !== undefined) recordDuration(histogram, node.now() - lastMs)
+    lastRecordMs.set(histogram, node.now())
+  })
+  answer<unknown, unknown[]>(Object.getPrototypeOf(recordable) as object, 'qrde', (node, given, _, original) =>
+    computePromised(node, () => original(...given) as Promise<unknown>),
   )
   answer(perfHooks, 'createSlidingWindowHistogram', (node) =>
     node.host.refuse('a sliding-window histogram', 'use createHistogram() and reset it from a timer'),

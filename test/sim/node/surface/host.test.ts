@@ -1,6 +1,7 @@
 /** APIs whose results belong to the host. */
 import fs from 'node:fs'
 import module from 'node:module'
+import { createHistogram } from 'node:perf_hooks'
 import { DatabaseSync } from 'node:sqlite'
 import util from 'node:util'
 import { describe, expect, it } from 'vitest'
@@ -85,6 +86,15 @@ it.runIf('debounce' in util)('util.debounce is refused by name, but only when it
   expect(await onHost(() => typeof util.debounce(() => {}, 5))).toBe('function')
   const sim = hosts({ a: () => void util.debounce(() => {}, 5)() })
   await expect(sim.run(100)).rejects.toThrow('a used a real timer in util.debounce, which cannot be simulated; use')
+})
+
+it.runIf('qrde' in createHistogram())("A histogram's density estimate takes no virtual time", async () => {
+  const [count, tookMs] = await onHost(async () => {
+    const [histogram, startMs] = [createHistogram(), Date.now()]
+    for (let value = 1; value <= 2000; value++) histogram.record(value)
+    return [(await histogram.snapshot().qrde()).count, Date.now() - startMs]
+  })
+  expect([count, tookMs]).toEqual([2000n, 0])
 })
 
 it("readFile fills the caller's buffer if this version of Node does", async () => {
