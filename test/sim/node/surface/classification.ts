@@ -1,5 +1,5 @@
 /**
- * What each global and each export of a built-in module does on a host with `rollcall/sim/node`.
+ * What each global and each export of a built-in module does on a host with `rollcall/sim/node`. members.ts has the classes' members.
  *
  * - harmless: it only computes, or reaches the outside only through other APIs of this list.
  * - simulated: it uses the host's clock, seed, network, disk or process.
@@ -11,6 +11,8 @@
  * clocks and native code bypass the patches.
  */
 export type Verdict = 'harmless' | 'simulated' | 'refused' | 'warned' | 'limit'
+
+export type Verdicts = Partial<Record<Verdict, string>>
 
 /** Modules that share the entry of another. */
 export const ALIASES: Readonly<Record<string, string>> = {
@@ -25,10 +27,9 @@ export const ALIASES: Readonly<Record<string, string>> = {
   'stream/web': 'globalThis',
   'test/reporters': 'test',
   'timers/promises': 'timers',
-  sys: 'util',
 }
 
-export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, string>>>> = {
+export const CLASSIFICATION: Readonly<Record<string, Verdicts>> = {
   globalThis: {
     harmless: `*Array *ArrayBuffer *Error *DisposableStack *QueuingStrategy *codeURI *codeURIComponent Object Function Number
       Boolean String Symbol BigInt Promise RegExp JSON DataView Map Set WeakMap WeakSet Proxy Reflect Iterator Infinity NaN
@@ -42,12 +43,16 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     refused: 'BroadcastChannel MessageChannel MessagePort localStorage',
     limit: 'WeakRef',
   },
-  AbortSignal: { harmless: 'abort any', simulated: 'timeout' },
   Atomics: {
     harmless: 'load store add sub and or xor exchange compareExchange isLockFree notify pause',
     refused: 'wait waitAsync',
   },
-  URL: { harmless: 'canParse parse revokeObjectURL', warned: 'createObjectURL' },
+  Intl: {
+    harmless: 'getCanonicalLocales supportedValuesOf Locale',
+    simulated: 'DateTimeFormat',
+    limit: 'NumberFormat Collator PluralRules RelativeTimeFormat ListFormat DisplayNames Segmenter DurationFormat',
+  },
+  Temporal: { harmless: 'Plain* ZonedDateTime Duration Instant', simulated: 'Now' },
   WebAssembly: {
     harmless: '*Error validate Module Instance Table Memory Global Tag JSTag Exception Suspending promising',
     simulated: 'compile instantiate',
@@ -57,19 +62,13 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     simulated: 'instant zonedDateTimeISO plainDateTimeISO plainDateISO plainTimeISO',
     limit: 'timeZoneId',
   },
-  'Navigator.prototype': { simulated: 'hardwareConcurrency locks', limit: 'language languages platform userAgent' },
-  'Performance.prototype': {
-    harmless: 'onresourcetimingbufferfull',
-    simulated: `now timeOrigin toJSON mark measure clearMarks clearMeasures getEntries* *ResourceTiming* nodeTiming timerify
-      eventLoopUtilization`,
-  },
 
   assert: { harmless: '*' },
   async_hooks: {
     harmless: 'asyncWrapProviders AsyncResource',
     limit: 'AsyncLocalStorage createHook *AsyncId executionAsyncResource',
   },
-  buffer: { harmless: 'Buffer SlowBuffer transcode is* k*Length atob btoa resolveObjectURL', simulated: 'Blob File' },
+  buffer: { harmless: 'Buffer transcode is* k*Length atob btoa resolveObjectURL', simulated: 'Blob File' },
   child_process: { refused: 'ChildProcess exec execFile fork spawn' },
   cluster: {
     harmless: 'Worker',
@@ -163,7 +162,7 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     refused: 'createSlidingWindowHistogram',
   },
   process: {
-    harmless: 'assert nextTick ref unref',
+    harmless: 'nextTick ref unref',
     simulated: `argv argv0 execArgv env loadEnvFile pid ppid title stdin stdout stderr exit exitCode reallyExit abort kill umask
       hrtime uptime cpuUsage threadCpuUsage resourceUsage memoryUsage availableMemory constrainedMemory getActiveResourcesInfo
       chdir cwd getBuiltinModule emitWarning *UncaughtExceptionCaptureCallback`,
@@ -190,15 +189,12 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
   string_decoder: { harmless: 'StringDecoder' },
   test: { limit: '*' },
   timers: {
-    harmless: 'enroll unenroll',
     simulated: 'setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate scheduler',
-    refused: 'active',
   },
   tls: {
     harmless: `*SecureContext checkServerIdentity convertALPNProtocols getCiphers getCertificateCompressionAlgorithms
       rootCertificates`,
     simulated: 'connect createServer Server TLSSocket',
-    refused: 'createSecurePair',
     limit: '*CACertificates',
   },
   trace_events: { refused: 'createTracing', limit: 'getEnabledCategories' },
@@ -213,7 +209,7 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     simulated: 'parseArgs',
     refused: 'debounce',
     warned: 'throttle',
-    limit: 'debug debuglog log styleText setTraceSigInt',
+    limit: 'debug debuglog styleText setTraceSigInt',
   },
   'util/types': { harmless: 'is*' },
   v8: {
@@ -238,8 +234,8 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     limit: 'getEnvironmentData isInternalThread postMessageToThread resourceLimits threadName',
   },
   zlib: {
-    harmless: 'ZSTD_* codes crc32 crc32c ZipBuffer ZipFile createZipArchive zipFiles getMaxZipContentSize',
+    harmless: 'ZSTD_* codes crc32 crc32c createZipArchive zipFiles getMaxZipContentSize',
     simulated: `*flate *flateRaw *Gzip gzip *Unzip *unzip *rotliCompress *rotliDecompress *stdCompress *stdDecompress`,
-    warned: 'ZipEntry setMaxZipContentSize',
+    warned: 'ZipEntry ZipBuffer ZipFile setMaxZipContentSize',
   },
 }

@@ -11,6 +11,8 @@ const SIMULATE_NODE = "import 'rollcall/sim/node'"
 type Use = readonly [api: string, source: string, isAvailable?: boolean]
 const available = (uses: readonly Use[]): Use[] => uses.filter(([, , isAvailable = true]) => isAvailable)
 
+const EMPTY_ZIP = "Buffer.concat([...get('zlib').createZipArchiveSync([])])"
+
 const SIMULATED: Use[] = [
   ['Temporal.Now', 'Temporal.Now.instant(); Temporal.Now.plainDateISO()'],
   ['Intl.DateTimeFormat.format', 'new Intl.DateTimeFormat().format()'],
@@ -26,6 +28,11 @@ const UNSIMULATED = available([
   ['worker_threads.setEnvironmentData', "get('worker_threads').setEnvironmentData('a', 1)"],
   ['util.throttle', "get('util').throttle(() => {}, 1, 5)()", 'throttle' in util],
   ['zlib.ZipEntry.createSync', "get('zlib').ZipEntry.createSync('a', Buffer.of(1))", 'ZipEntry' in zlib],
+  ...['add', 'addSync'].map((name): Use => [
+    `zlib.ZipBuffer.${name}`,
+    `new (get('zlib').ZipBuffer)(${EMPTY_ZIP}).${name}('a', Buffer.of(), { method: 'store' })`,
+    'ZipBuffer' in zlib,
+  ]),
 ])
 
 /** Plays two runs of two hosts, which must pass. Returns the APIs that the warnings name. */
@@ -55,6 +62,17 @@ it('warns only of what is not simulated with rollcall/sim/node', () => {
 
 it.each(['', SIMULATE_NODE])("does not warn of harmless uses, or of the test's own (%s)", (prelude) => {
   expect(warningsOf(prelude, [['', 'new Intl.DateTimeFormat().format(0); globalThis.localStorage']])).toEqual([])
+})
+
+it.runIf('ZipFile' in zlib).each([
+  ['{}', ['zlib.ZipFile.addSync', 'zlib.ZipFile.add']],
+  ['{ modified: new Date() }', []],
+])('An entry that is added to a ZIP file with %s warns of %j', (options, apis) => {
+  const source = `get('fs').writeFileSync('/data/a.zip', ${EMPTY_ZIP})
+    const file = get('zlib').ZipFile.openSync('/data/a.zip', { writable: true })
+    file.addSync('a', Buffer.of(1), ${options})
+    file.add('b', Buffer.of(2), ${options})`
+  expect(warningsOf(SIMULATE_NODE, [['', source]])).toEqual(apis)
 })
 
 const FETCH = `get('http').createServer((request, response) => request.pipe(response)).listen(80)
