@@ -7,13 +7,17 @@
 import { fileURLToPath } from 'node:url'
 import type { SimulatedNode } from '../answers.ts'
 import { loaderError } from './errors.ts'
-import { warnOfPreloads } from './preloads.ts'
 import { ProgramLoader } from './program-loader.ts'
 import { resolveRequire } from './resolve.ts'
+import { warnOfStartOptions } from './start-options.ts'
 
 /** Runs `entry` as the main module of a process, and resolves with its exports. Must be called as that process. Takes no virtual time. */
-export async function loadProgram(node: SimulatedNode, entry: URL): Promise<Record<string, unknown>> {
-  warnOfPreloads(node)
+export async function loadProgram(
+  node: SimulatedNode,
+  entry: URL,
+  onTopLevelAwait: () => void,
+): Promise<Record<string, unknown>> {
+  warnOfStartOptions(node)
   const loader = new ProgramLoader(node, resolveEntry(fileURLToPath(entry)))
   // Outside a microtask, so that the ticks of a CommonJS entry run before its promises, as in Node.
   return new Promise((resolve) => process.nextTick(() => resolve(loader.runMain())))

@@ -122,6 +122,34 @@ it.each([
   expect(warnings).toEqual(modules === undefined ? [] : [expect.stringContaining(`runs without ${modules}, because`)])
 })
 
+describe('A proxy in the environment', () => {
+  const PROXY = 'http://127.0.0.1:3128'
+  const NO_PROXIES = { NODE_USE_ENV_PROXY: '', http_proxy: '', HTTP_PROXY: '', https_proxy: '', HTTPS_PROXY: '' }
+
+  it.each([
+    [{ NODE_USE_ENV_PROXY: '1', HTTP_PROXY: PROXY }, {}, 'NODE_USE_ENV_PROXY'],
+    [{ NODE_USE_ENV_PROXY: '1', HTTP_PROXY: PROXY }, { HTTP_PROXY: PROXY }, 'NODE_USE_ENV_PROXY'],
+    [{ NODE_OPTIONS: '--use-env-proxy', https_proxy: PROXY }, {}, '--use-env-proxy'],
+    [{ NODE_USE_ENV_PROXY: '1', HTTP_PROXY: PROXY }, { NODE_USE_ENV_PROXY: '1', HTTP_PROXY: PROXY }, undefined],
+    [{ NODE_USE_ENV_PROXY: '1', HTTP_PROXY: '' }, {}, undefined],
+    [{ NODE_USE_ENV_PROXY: '0', HTTP_PROXY: PROXY }, {}, undefined],
+    [{ HTTP_PROXY: PROXY }, {}, undefined],
+  ])('%j, in a test with %j, warns of %s', async (env, testEnv, setting) => {
+    for (const [name, value] of Object.entries({ ...NO_PROXIES, ...testEnv })) vi.stubEnv(name, value)
+    await using sim = await deployed(project(), { env }).finally(() => vi.unstubAllEnvs())
+    expect(sim.process('m0').running).toBe(true)
+    expect(warnings).toEqual(setting === undefined ? [] : [expect.stringContaining(`program ignores ${setting}.`)])
+  })
+
+  it('is used by the agent that the warning advises', async () => {
+    const source = `const http = require('http')
+      http.createServer((request) => console.log(request.url)).listen(3128)
+      http.get('http://m1/price', { agent: new http.Agent({ proxyEnv: process.env }) })`
+    await using sim = await deployed(project({ 'entry.cjs': source }), { env: { HTTP_PROXY: PROXY } })
+    expect(sim.process('m0').stdout).toBe('http://m1/price\n')
+  })
+})
+
 it("A test runner's stack formatter draws none of a host's random numbers", async ({ onTestFinished }) => {
   const format = Reflect.get(Error, 'prepareStackTrace')
   onTestFinished(() => void (Error.prepareStackTrace = format))
