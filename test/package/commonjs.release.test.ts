@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { TYPED_EVENTS } from './node-events.ts'
 import { LIMIT_MS, output, pack, Project, run } from './packed.ts'
 import { current } from './pinned-tools.ts'
 
@@ -91,6 +92,14 @@ it.each(['node16', 'nodenext'])('TypeScript has one set of types under %s, and c
   project.link('@types/node')
   const flags = ['--strict', '--declaration', '--types', 'node', '--module', module, '--outDir', 'out']
   expect(await npx('--package=typescript@5.9.3', 'tsc', ...flags, 'mixed.mts')).toMatchObject({ code: 0, out: '' })
+})
+
+it('TypeScript 5.9 types once() and on() of node:events in both kinds of file', async () => {
+  project.link('@types/node')
+  const files = ['events.mts', 'events.cts']
+  for (const file of files) project.write(file, TYPED_EVENTS)
+  const flags = ['--strict', '--noEmit', '--types', 'node', '--module', 'nodenext']
+  expect(await npx('--package=typescript@5.9.3', 'tsc', ...flags, ...files)).toMatchObject({ code: 0, out: '' })
 })
 
 it('Node and Bun load one copy', async () => {
