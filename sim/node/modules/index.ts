@@ -20,7 +20,7 @@ export async function loadProgram(
   warnOfStartOptions(node)
   const loader = new ProgramLoader(node, resolveEntry(fileURLToPath(entry)))
   // Outside a microtask, so that the ticks of a CommonJS entry run before its promises, as in Node.
-  return new Promise((resolve) => process.nextTick(() => resolve(loader.runMain())))
+  return new Promise((resolve) => process.nextTick(() => resolve(loader.runMain(onTopLevelAwait))))
 }
 
 function resolveEntry(path: string): string {

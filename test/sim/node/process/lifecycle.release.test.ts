@@ -27,6 +27,7 @@ it.each(
     Readable.from(['a']).on('end', () => setTimeout(() => pipeline(Readable.from(['b']), process.stdout).then(() => process.exit(2)), 1)).pipe(process.stdout)`,
     'uncaught errors': `process.on('uncaughtException', (error, origin) => console.log(error.code ?? error.message, origin))
     setTimeout(() => { setTimeout(async () => { throw 1 }, 1); throw new Error('timer') }, 20); throw new Error('entry')`,
+    'an error after a top-level await': `process.on('uncaughtException', (_, origin) => console.log(origin)); await 1; throw new Error()`,
     'a rejection': `const p = Promise.reject(1); process.on('unhandledRejection', (reason, promise) => console.log(reason, promise === p))`,
     'a warning': `process.on('warning', (warning) => console.log(warning.name, warning.code)); process.emitWarning('x', 'Custom', 'C1')`,
     'a re-raised signal': `process.on('exit', () => console.log('late')); setInterval(() => {}, 50)
