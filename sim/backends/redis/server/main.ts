@@ -2,6 +2,7 @@
 import { createServer } from 'node:net'
 import { serve } from './connection.ts'
 import { core } from './core.ts'
+import { reportDurability } from './durability.ts'
 import { correctLua } from './lua/index.ts'
 import { handleMissingCommands } from './missing-commands.ts'
 import { omitValuesFromEvents } from './mutation-events.ts'
@@ -18,7 +19,8 @@ const KEEP_ALIVE_MS = 300_000
 const EXPIRY_INTERVAL_MS = 100
 
 const server = new core.RedisServerState({ databaseCount: DATABASES, activeExpiryIntervalMs: false })
-if (process.env['PERSISTS'] === 'true') persist(server)
+const persists = process.env['PERSISTS'] === 'true'
+if (persists) persist(server)
 for (const database of server.databases) {
   omitValuesFromEvents(database)
   recordRedeliveries(database)
@@ -34,6 +36,7 @@ const executor = core.createRedisCommandExecutor()
 handleMissingCommands(executor)
 useStableCursors(executor)
 countPublications(executor)
+reportDurability(server, executor, persists)
 
 const shared = { server, executor, turnQueue: new TurnQueue() }
 const options = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }

@@ -38,6 +38,8 @@ const READS = [
 const CHECKS = {
   async 'all data survives crashes and power losses, and cached scripts do not'() {
     const { send, restart } = await started()
+    assert.match((await send(['info']))[0], /^maxmemory_policy:noeviction\r$[^]*^aof_enabled:1\r$/m)
+    assert.deepEqual(await send([['config', 'get', 'appendonly']]), [['appendonly', 'yes']])
     const [sha] = await send([['script', 'load', 'return 1'], ...WRITES])
     const before = await send(READS)
     for (const fault of ['vanish', 'crash']) {
@@ -53,6 +55,7 @@ const CHECKS = {
   },
   async 'without persists, a restart loses the data'() {
     const { send, restart } = await started({ redis: await redis({ persists: false }) })
+    assert.match((await send(['info persistence']))[0], /^aof_enabled:0\r$/m)
     await send(WRITES)
     await restart('crash')
     assert.deepEqual(await send(['dbsize', 'function list']), [0, []])
