@@ -7,6 +7,8 @@ const { NAME, ROLLCALL_SEEDS, DATABASE_URL, FENCING } = process.env
 const cluster = new Cluster({ name: NAME, seeds: ROLLCALL_SEEDS })
 const pool = new pg.Pool({
   connectionString: DATABASE_URL,
+  // Without this, the server would keep each abandoned query that waits for a lock, and run out of connections.
+  statement_timeout: 4000,
   // After a silent failover, old connections never get a reply. pool.query() closes one whose query has timed out.
   query_timeout: 5000,
   connectionTimeoutMillis: 5000,
