@@ -6,8 +6,16 @@ import { cluster, serve, warn } from './serve.mjs'
 const UPDATE_BYTES = 1_000_000
 
 // After a silent failover, only the timeout closes the old connection.
-const redis = new Redis(process.env.REDIS_URL, { socketTimeout: 4000 }).on('error', warn)
+export const redis = new Redis(process.env.REDIS_URL, { socketTimeout: 4000 }).on('error', warn)
+redis.on('ready', () => redis.info().then(refuseUnsafeServer, warn))
 export const documents = documentsOn(cluster, redis)
+
+/** Reads INFO, since managed servers often forbid CONFIG. The volatile policies evict only keys that expire. */
+function refuseUnsafeServer(info) {
+  if (/^aof_enabled:1/m.test(info) && !/^maxmemory_policy:allkeys/m.test(info)) return
+  console.error('This Redis would lose documents. Give it "appendonly yes" and "maxmemory-policy noeviction".')
+  process.exit(1)
+}
 
 const base64 = (update) => Buffer.from(update).toString('base64')
 

@@ -1,4 +1,4 @@
-// Yjs documents. Redis has a snapshot of each, and a log of the updates since, so that a save sends only its own update.
+// Yjs documents. Redis has a snapshot of each, and a log of the updates since, so that a save sends only new updates.
 import { createObjects } from 'rollcall/objects'
 import * as Y from 'yjs'
 import { Watchers } from './watchers.mjs'
@@ -11,33 +11,42 @@ const LOG_ENTRIES = 100
 // One script, so that nothing comes between the comparison and the write.
 const SAVE = `
   if (redis.call('hget', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end
-  redis.call('hset', KEYS[1], 'version', ARGV[2], 'revision', ARGV[3])
-  if ARGV[4] ~= '' then
-    redis.call('hset', KEYS[1], 'snapshot', ARGV[4])
+  local revision, base, snapshot = ARGV[3], ARGV[4], ARGV[5]
+  if snapshot ~= '' then
+    redis.call('hset', KEYS[1], 'snapshot', snapshot)
     redis.call('del', KEYS[2])
+  elseif base + redis.call('llen', KEYS[2]) + #ARGV - 5 ~= tonumber(revision) then
+    return redis.error_reply('Redis has lost ' .. KEYS[2] .. '; restore it from a backup')
   end
-  for index = 5, #ARGV do redis.call('rpush', KEYS[2], ARGV[index]) end
+  redis.call('hset', KEYS[1], 'version', ARGV[2], 'revision', revision, 'base', base)
+  for index = 6, #ARGV do redis.call('rpush', KEYS[2], ARGV[index]) end
   return 1`
 
 const EMPTY = Buffer.from(Y.encodeStateAsUpdate(new Y.Doc()))
 
-const queriesOn = (redis) => ({
+/** The revision of the snapshot. It names that snapshot on every owner alike. */
+const baseOf = ({ revision, log }) => revision - log.length
+
+export const queriesOn = (redis) => ({
   async load(id) {
     const both = redis
       .multi()
-      .hmgetBuffer(`doc:${id}`, 'version', 'revision', 'snapshot')
+      .hmgetBuffer(`doc:${id}`, 'version', 'revision', 'base', 'snapshot')
       .lrangeBuffer(`log:${id}`, 0, -1)
     const results = await both.exec()
     for (const [error] of results) if (error) throw error
-    const [[, [version, revision, snapshot]], [, log]] = results
+    const [[, [version, revision, base, snapshot]], [, log]] = results
     const state = { doc: new Y.Doc(), revision: Number(revision), snapshot: snapshot ?? EMPTY, log }
+    // Redis evicts each key on its own. Only a snapshot that is stored without its base cannot be checked.
+    if ((base !== null || snapshot === null) && baseOf(state) !== Number(base))
+      throw new Error(`Redis has lost doc:${id} or log:${id}; restore it from a backup`)
     for (const update of [state.snapshot, ...log]) Y.applyUpdate(state.doc, update)
     return { state: { ...state, unsaved: { updates: [] } }, version: version?.toString() }
   },
   async save(id, state, { expected = '', version }) {
     const { snapshot = '', updates } = state.unsaved
     state.unsaved = { updates: [] }
-    const values = [expected, version, state.revision, snapshot, ...updates]
+    const values = [expected, version, state.revision, baseOf(state), snapshot, ...updates]
     return (await redis.eval(SAVE, 2, `doc:${id}`, `log:${id}`, ...values)) === 1
   },
   version: (id) => redis.hget(`doc:${id}`, 'version'),
@@ -59,11 +68,12 @@ function edit(state, update) {
   return ++state.revision
 }
 
-// `base` names the snapshot, on every owner alike. Only the last part has the log.
-function part({ revision, snapshot, log }, offset) {
+// Only the last part has the log.
+function part(state, offset) {
+  const { revision, snapshot, log } = state
   const end = offset + PART_BYTES
   const bytes = snapshot.subarray(offset, end)
-  return { base: revision - log.length, bytes, revision, log: end < snapshot.length ? undefined : log }
+  return { base: baseOf(state), bytes, revision, log: end < snapshot.length ? undefined : log }
 }
 
 export function documentsOn(cluster, redis) {

@@ -1,11 +1,8 @@
 // POST /lobby/enter?player=ada, POST /lobby/play?player=ada&word=once, GET /lobby and GET /lobby/events
-import pg from 'pg'
+import { pool } from './pool.mjs'
 import { roomsOn } from './rooms.mjs'
-import { cluster, serve, warn } from './serve.mjs'
+import { cluster, serve } from './serve.mjs'
 
-// After a silent failover, old connections never get a reply. The pool closes one whose query has timed out.
-const timeouts = { query_timeout: 4000, connectionTimeoutMillis: 4000 }
-const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, ...timeouts }).on('error', warn)
 export const rooms = roomsOn(cluster, pool)
 
 await serve({

@@ -77,7 +77,7 @@ export function roomsOn(cluster, pool) {
       show((shown = view))
     }
 
-    // A timer on the owner would end with that process, and nothing would load the room again.
+    // A turn needs to end only while somebody watches. auctions.mjs has a deadline that needs no client.
     function setTimer(turn, ms) {
       clearTimeout(timer)
       const retry = () => shown.turn === turn && setTimer(turn, 1000)

@@ -1,4 +1,4 @@
-// The member and the HTTP server of both examples. Any member takes any request.
+// The member and the HTTP server of each example. Any member takes any request.
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
@@ -24,7 +24,7 @@ async function onShutdown() {
 export async function serve({ watch, handle }) {
   server.on('request', async (request, response) => {
     const [, id = '', action = ''] = request.url.split(/[/?]/)
-    if (request.method === 'GET' && action === 'events') {
+    if (request.method === 'GET' && action === 'events' && watch) {
       response.writeHead(200, { 'content-type': 'text/event-stream' })
       const isSlow = () => response.writableLength > BACKLOG_BYTES
       const stop = watch(id, (text) => (isSlow() ? response.destroy() : response.write(`data: ${text}\n\n`)))
@@ -40,6 +40,7 @@ export async function serve({ watch, handle }) {
 }
 
 function failureOf(error) {
+  if (error.remote?.code === 'NOT_FOUND') return [404, 'not found']
   if (['NOT_YOUR_TURN', 'BAD_UPDATE'].includes(error.remote?.code)) return [409, error.remote.code]
   warn(error)
   return error.mayHaveRun === false ? [503, 'not saved'] : [500, 'perhaps saved']

@@ -18,13 +18,28 @@ const COMMANDS = {
     )
     return ['postgres', '-D', '.', '-F', '-h', '127.0.0.1', '-p', port, '-k', '']
   },
-  redis: (port: string): string[] => ['redis-server', '--bind', '127.0.0.1', '--port', port, '--save', ''],
+  redis: (port: string): string[] => [
+    'redis-server',
+    '--bind',
+    '127.0.0.1',
+    '--port',
+    port,
+    '--save',
+    '',
+    '--appendonly',
+    'yes',
+  ],
 }
 
-export async function withServer(
+/** Flags for commits that take 5 ms, as with a synchronous replica. Postgres ignores the delay without fsync. */
+export const SLOW_COMMITS = ['--fsync=on', '--commit_delay=5000', '--commit_siblings=0']
+
+/** `flags` go last on the server's command line. */
+export async function withServer<Result>(
   name: keyof typeof COMMANDS,
-  work: (address: string) => Promise<string>,
-): Promise<string> {
+  work: (address: string) => Promise<Result>,
+  flags: readonly string[] = [],
+): Promise<Result> {
   const cwd = mkdtempSync(join(tmpdir(), `rollcall-${name}-data-`))
   // Postgres does not run as root.
   const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined
@@ -32,7 +47,7 @@ export async function withServer(
     if (user) chownSync(cwd, user.uid, user.gid)
     const port = String(await freePort())
     const [command, ...args] = COMMANDS[name](port, { cwd, ...user })
-    const server = spawn(command, args, { cwd, ...user })
+    const server = spawn(command, [...args, ...flags], { cwd, ...user })
     const closed = once(server, 'close')
     await new Promise<void>((resolve, reject) => {
       let log = ''

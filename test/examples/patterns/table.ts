@@ -11,6 +11,7 @@ import * as membership from './rows/membership.ts'
 import * as messages from './rows/messages.ts'
 import * as metadata from './rows/metadata.ts'
 import * as methods from './rows/methods.ts'
+import { auctions } from './rows/objects.ts'
 import { shardedStore } from './rows/store.ts'
 
 export const TABLE: Readonly<Record<string, Pattern>> = {
@@ -40,6 +41,7 @@ export const TABLE: Readonly<Record<string, Pattern>> = {
   'A shutdown in steps': calls.shutdown,
   'A retry by mayHaveRun': methods.retry,
   'Calling all members': methods.callAll,
+  'Deadlines and retries of objects': auctions,
 }
 
 export const scenarioOf = ({ members = 3 }: Pattern, { seed = 1, steps }: Mistake) => ({ seed, members, steps })
