@@ -10,9 +10,13 @@ const MIB = 1024 * 1024
 /** What a container needs besides the heap and the buffers in use: Node itself, and room for the garbage collector. */
 const OVERHEAD_BYTES = 128 * MIB
 
+/** Bun's heap has no limit. Its `getHeapStatistics()` makes one up, and walks the whole heap. */
+const IS_BUN = 'bun' in process.versions
+
 export function memoryLimits(): MemoryLimits {
   // Without a cgroup limit, Node reports 0 or 2^64.
   const containerBytes = Math.min(process.constrainedMemory() || Infinity, totalmem())
+  if (IS_BUN) return { heapBytes: Infinity, containerBytes }
   // V8 reports only the sum of both generations. That reflects every way to set a limit.
   const oldBytes = getHeapStatistics().heap_size_limit - youngBytes(containerBytes)
   // This flag is exact even where a runtime sizes the young generation differently. A percentage overrides it.
@@ -25,7 +29,7 @@ export function heapMeter(): () => HeapUse {
   let limits: MemoryLimits | undefined
   return () => {
     const { heapBytes, containerBytes } = (limits ??= memoryLimits())
-    const { used_heap_size: usedBytes, external_memory: externalBytes } = getHeapStatistics()
+    const { heapUsed: usedBytes, external: externalBytes } = IS_BUN ? process.memoryUsage() : v8Usage()
     const roomBytes = Math.max(containerBytes / 2, containerBytes - OVERHEAD_BYTES)
     return (usedBytes + externalBytes) / roomBytes > usedBytes / heapBytes
       ? { usedBytes: usedBytes + externalBytes, limitBytes: roomBytes }
@@ -33,12 +37,24 @@ export function heapMeter(): () => HeapUse {
   }
 }
 
+/** `process.memoryUsage()` would also open a file, which can fail. */
+function v8Usage(): Pick<NodeJS.MemoryUsage, 'heapUsed' | 'external'> {
+  const { used_heap_size: heapUsed, external_memory: external } = getHeapStatistics()
+  return { heapUsed, external }
+}
+
 /** The young generation is three semi-spaces, whose size V8 rounds up to a power of two. */
 function youngBytes(containerBytes: number): number {
-  const workerMib = resourceLimits?.maxYoungGenerationSizeMb
-  const defaultMib = containerBytes <= 512 * MIB ? 2 : Math.min(32, containerBytes / MIB / 128)
-  const semiMib = flag('max-semi-space-size') ?? (workerMib ? workerMib / 3 : defaultMib)
+  const semiMib = flag('max-semi-space-size') ?? defaultSemiMib(containerBytes)
   return 3 * 2 ** Math.ceil(Math.log2(semiMib)) * MIB
+}
+
+function defaultSemiMib(containerBytes: number): number {
+  const heapMib = flag('max-heap-size')
+  if (heapMib !== undefined) return Math.min(32, Math.max(2, heapMib / 32))
+  const workerMib = resourceLimits?.maxYoungGenerationSizeMb
+  if (workerMib) return workerMib / 3
+  return containerBytes <= 512 * MIB ? 2 : Math.min(32, containerBytes / MIB / 128)
 }
 
 /** The last value counts, and the command line follows `NODE_OPTIONS`. Zero means the default. */

@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { costOf } from '../../../src/layers/broadcast/kept.ts'
@@ -28,9 +29,9 @@ describe('The memory budget', () => {
     })
   })
 
-  it.each([undefined, 0, 2 ** 64])('has no container if Node reports %s', (bytes) => {
+  it.each([0, 2 ** 64])("follows the machine's memory if Node reports %s for its container", (bytes) => {
     vi.spyOn(process, 'constrainedMemory').mockReturnValue(bytes)
-    expect(budgetFor(memoryLimits()).source).not.toBe('container')
+    expect(memoryLimits().containerBytes).toBe(totalmem())
   })
 
   it("follows the heap's last flag", () => {
