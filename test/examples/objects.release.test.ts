@@ -8,7 +8,7 @@ import { withServer } from './backends/servers.ts'
 
 const PACKAGES = ['pg@8.23.1', 'ioredis@6.2.0', 'yjs@13.6.33']
 const EXAMPLES = ['rooms', 'documents']
-const BACKENDS = ['@electric-sql/pglite@0.6.3', 'js-redis-server@0.3.0']
+const BACKENDS = ['@electric-sql/pglite@0.6.4', 'js-redis-server@0.3.0']
 
 // js-redis-server asks for ioredis 5, which the backends' page overrides.
 const project = useRecipe('objects', [...PACKAGES, ...BACKENDS, '--legacy-peer-deps'])
