@@ -1,4 +1,4 @@
-import { LAYERS } from '../layers/index.ts'
+import { isUsageReport, LAYERS } from '../layers/index.ts'
 import type { Command, RuntimeEvent } from '../runtime/port.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -24,6 +24,7 @@ export class ThreadHost {
   #lastEvents: RuntimeEvent[] | undefined
   #watchdog: Watchdog | undefined
   #isFlushDue = false
+  #usage: Replies['usage'] = { latest: undefined, count: 0 }
 
   constructor({ options, hungAfterMs }: ThreadSetup, surroundings: Surroundings, link: HostLink) {
     this.#hungAfterMs = hungAfterMs
@@ -51,6 +52,8 @@ export class ThreadHost {
         return this.#runtime.stats()
       case 'gone':
         return this.#gone()
+      case 'usage':
+        return this.#usage
       case 'roundTrip':
         return this.#runtime.roundTrip(query.name)
       case 'exit':
@@ -68,7 +71,8 @@ export class ThreadHost {
   #onEvent(event: RuntimeEvent): void {
     if (this.#lastEvents !== undefined) return void this.#lastEvents.push(event)
     this.#backlog.push(event)
-    if (event.type === 'bound') this.#onBound()
+    if (event.type === 'layer' && isUsageReport(event)) this.#usage = { latest: event, count: this.#usage.count + 1 }
+    else if (event.type === 'bound') this.#onBound()
     else if (event.type === 'join') this.#peers.add(event.claim.name)
     else if (event.type === 'leave') this.#peers.delete(event.claim.name)
     else if (event.type === 'leaving') this.#pressure.onLeave()

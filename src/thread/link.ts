@@ -21,7 +21,7 @@ export interface Batch {
 }
 
 export type Query =
-  | { readonly type: 'joined' | 'stats' | 'gone' }
+  | { readonly type: 'joined' | 'stats' | 'gone' | 'usage' }
   | { readonly type: 'roundTrip'; readonly name: string }
   | Extract<Command, { type: 'exit' }>
 
@@ -31,6 +31,8 @@ export interface Replies {
   /** `now` is by the protocol thread's clock, whose origin differs from the service's. */
   readonly gone: { readonly members: readonly Gone[]; readonly now: number }
   readonly roundTrip: RoundTrip | undefined
+  /** The latest report of the memory that waiting messages take, and how many there have been. Batches have them all too. */
+  readonly usage: { readonly latest: RuntimeEvent | undefined; readonly count: number }
   /** The events that the exit has caused. */
   readonly exit: readonly RuntimeEvent[]
 }
