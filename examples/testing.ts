@@ -16,9 +16,9 @@ class Cache {
 }
 
 it('drops an entry in all processes', async () => {
-  const one = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 }) // any free port
+  await using one = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 }) // any free port; leaves at the end of the test
   await one.start()
-  const two = new Cluster({ name: 'two', host: '127.0.0.1', port: 0, seeds: [one.self.address] })
+  await using two = new Cluster({ name: 'two', host: '127.0.0.1', port: 0, seeds: [one.self.address] })
   const cache = new Cache(two)
   cache.entries.set('user:7', 'Ada')
   await two.start()
@@ -28,16 +28,13 @@ it('drops an entry in all processes', async () => {
   await one.broadcast('user:7')
   await heard
   expect(cache.entries.size).toBe(0)
-
-  await Promise.all([one.leave(), two.leave()]) // otherwise the test runner waits for them
 })
 
 it('drops it although a fifth of all packets is lost', async () => {
-  const sim = new Simulation({ seed: 1, members: 5, network: { loss: 0.2 }, service: (host) => new Cache(host.cluster) })
+  await using sim = new Simulation({ seed: 1, members: 5, network: { loss: 0.2 }, service: (host) => new Cache(host.cluster) })
   await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
   for (const name of sim.running) sim.service(name).entries.set('user:7', 'Ada')
   void sim.cluster('m0').broadcast('user:7')
   await sim.runUntil(() => sim.running.every((name) => name === 'm0' || sim.service(name).entries.size === 0), { withinMs: 10_000 })
-  await sim[Symbol.asyncDispose]()
 })
 // #endregion

@@ -1,4 +1,4 @@
-/** Searches the property of prices.sim.ts on several cores. It needs tsx, and runs from the sources. */
+/** Searches the property of prices.sim.ts on several cores. It runs from the sources. */
 // #region test
 import { test } from 'node:test'
 import { checkProperty } from 'rollcall/sim'

@@ -2,7 +2,7 @@
 // #region property
 import assert from 'node:assert/strict'
 import type { PropertyOptions, SearchFaults } from 'rollcall/sim'
-import { type Metadata, type Order, type Prices, startPrices } from './prices.js'
+import { type Metadata, type Order, type Prices, startPrices } from './prices.ts'
 
 const TWO_TEAS: Order = { item: 'tea', count: 2 }
 

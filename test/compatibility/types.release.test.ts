@@ -47,7 +47,12 @@ function typesOf(version: Version, entry: string): string[] {
   const path: string = load(version, './package.json').exports[entry].types
   const text = readFileSync(join(rootOf(version), path), 'utf8')
   const listed = [...text.matchAll(/^export (type )?\{(.*?)\}/gm)]
-    .flatMap(([, onlyTypes, list = '']) => list.split(',').filter((item) => onlyTypes ?? item.includes('type ')))
+    .flatMap(([, onlyTypes, list = '']) =>
+      list
+        .replace(/,\s*$/, '')
+        .split(',')
+        .filter((item) => onlyTypes ?? item.includes('type ')),
+    )
     .map((item) => item.trim().split(' ').at(-1)!)
   const declared = [...text.matchAll(/^export (?:interface|type) (\w+)/gm)].map(([, name]) => name!)
   return [...listed, ...declared]

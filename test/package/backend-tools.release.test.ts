@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { LIMIT_MS, output, pack, Project } from './packed.ts'
-import { CURRENT, current, NODE_24, pathWith } from './pinned-tools.ts'
+import { CURRENT, current, pathWith } from './pinned-tools.ts'
 
 vi.setConfig({ testTimeout: 2 * LIMIT_MS, hookTimeout: 3 * LIMIT_MS })
 
@@ -54,7 +54,7 @@ describe.runIf(process.platform === 'linux')('The backends', () => {
 
   beforeAll(async () => {
     rollcall = `file:${(await pack(parent.folder)).file}`
-    path = await pathWith(NODE_24, current('pnpm'))
+    path = await pathWith(current('pnpm'))
   })
   afterAll(() => parent[Symbol.dispose]())
 

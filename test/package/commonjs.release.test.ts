@@ -65,7 +65,7 @@ const node = (...args) => output(project.folder, process.execPath, ...args)
 
 beforeAll(async () => {
   const { file } = await pack(project.folder)
-  await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', file, '@vercel/nft@0.29.4')
+  await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', file, '@vercel/nft@1.11.36')
   for (const [path, text] of Object.entries(FILES)) project.write(path, text)
 }, LIMIT_MS)
 

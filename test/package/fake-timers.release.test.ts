@@ -7,7 +7,7 @@ import { Installation } from './installation.ts'
 import { run } from './packed.ts'
 import { ROOT } from '../repository.ts'
 
-const PACKAGES = ['jest@30.5.2', '@sinonjs/fake-timers@15.5.0']
+const PACKAGES = ['jest@30.5.2', '@sinonjs/fake-timers@16.0.1']
 const RUNNERS = {
   Jest: ['node_modules/jest/bin/jest.js', '-i', '--transform={}', '--testTimeout=60000'],
   Vitest: [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals', '--testTimeout=60000'],

@@ -11,6 +11,9 @@ export const COMMAND_LIMIT_MS = 1_800_000
 
 const NPM_FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
 
+/** As in the manual, since js-redis-server names older clients as its peers. */
+const OVERRIDES = { 'js-redis-server': { ioredis: '>=1', redis: '>=1' } }
+
 /** If set, installations stay in this folder, and later runs reuse them. */
 const KEPT_IN = process.env['ROLLCALL_INSTALLS']
 
@@ -27,7 +30,10 @@ export class Installation implements Disposable {
   async install(): Promise<void> {
     await this.once('installed', async () => {
       mkdirSync(this.folder, { recursive: true })
-      writeFileSync(join(this.folder, 'package.json'), JSON.stringify({ name: 'user', private: true }))
+      writeFileSync(
+        join(this.folder, 'package.json'),
+        JSON.stringify({ name: 'user', private: true, overrides: OVERRIDES }),
+      )
       await this.run('npm', 'install', ...NPM_FLAGS, ...this.#packages)
     })
   }

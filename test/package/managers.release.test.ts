@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { blocksIn, expectTwoTerminals } from '../readme/programs.ts'
 import { read } from '../repository.ts'
 import { LIMIT_MS, output, pack, Project } from './packed.ts'
-import { CURRENT, NODE_TYPES, pathWithManagers } from './pinned-tools.ts'
+import { CURRENT, pathWithManagers } from './pinned-tools.ts'
 import { TYPED_SCENARIOS, USE_OF_ARBITRARIES } from './programs.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 3 * LIMIT_MS })
@@ -16,7 +16,7 @@ const FILES = {
   'package.json': JSON.stringify({
     name: 'service',
     private: true,
-    devDependencies: { 'fast-check': fastCheck, vitest, vite, typescript, '@types/node': NODE_TYPES },
+    devDependencies: { 'fast-check': fastCheck, vitest, vite, typescript, '@types/node': CURRENT['@types/node'] },
   }),
   'member.mjs': blocksIn(readme).find(({ text }) => text.includes('process.argv')).text,
   'scenarios.mts': TYPED_SCENARIOS,

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
 import { LIMIT_MS, output, Project, run } from './packed.ts'
-import { NODE_24, pathWith } from './pinned-tools.ts'
+import { current } from './pinned-tools.ts'
 
 const tools = new Project()
 const tool = (path: string): string => join(tools.folder, 'node_modules', path)
 
 beforeAll(async () => {
-  const packages = ['jest@30.5.2', 'tsx@4.23.16', 'typescript@5.9.3', 'c8@12.0.0']
+  const packages = ['jest@30.5.2', current('tsx'), 'typescript@5.9.3', 'c8@12.0.0']
   await output(
     tools.folder,
     'npm',
@@ -89,7 +89,7 @@ describe('Test runners', () => {
   )
 
   it(
-    'search a TypeScript module on workers, where Node strips types',
+    'search a TypeScript module on workers',
     async () => {
       const body = `import { checkProperty } from 'rollcall/sim'
       it('searches', async () => {
@@ -103,14 +103,13 @@ describe('Test runners', () => {
         'a.test.js': `${body}, ${LIMIT_MS})`,
         'a.jest.js': `${body}, ${LIMIT_MS})`,
       })
-      const path = await pathWith(NODE_24)
       const runners = [
         ['--test', 'node.js'],
         [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals'],
         ['--experimental-vm-modules', tool('jest/bin/jest.js')],
       ]
       for (const args of runners)
-        expect(await run(project.folder, 'env', path, 'node', ...args)).toMatchObject({ code: 0 })
+        expect(await run(project.folder, process.execPath, ...args)).toMatchObject({ code: 0 })
     },
     LIMIT_MS,
   )

@@ -78,12 +78,9 @@ interface Tool {
 }
 
 const npx = (tool: string, ...words: readonly string[]): readonly string[] => ['npx', '--yes', tool, ...words]
-const platform = process.platform === 'win32' ? 'win' : process.platform
-const nodePackage = (version: string): string => `node-${platform}-${process.arch}@${version}`
-const node = (version: string, ...words: readonly string[]): readonly string[] => npx(nodePackage(version), ...words)
 /** Jest leaves ES modules to Node only with this option of Node. */
-const jest = (folder: string, ...packages: readonly string[]): readonly string[] =>
-  ['npx', '--yes', ...packages, '--package', 'jest@30.5.2', '--node-options=--experimental-vm-modules', 'jest', '--rootDir', folder]
+const jest = (folder: string): readonly string[] =>
+  ['npx', '--yes', '--package', 'jest@30.5.2', '--node-options=--experimental-vm-modules', 'jest', '--rootDir', folder]
 const here = (...words: readonly string[]): readonly string[] => [process.execPath, ...words]
 
 const threaded = (text: string): string => text.replace('port: 0,', 'port: 0, thread: true,')
@@ -109,17 +106,17 @@ const bundled = (source: string, out: string, ...flags: readonly string[]): Tool
 using deployment = new Project()
 const deployed = (path: string): string => join(deployment.folder, path)
 const webpack = (source: string, folder: string): Tool['steps'] => [
-  ['npx', '--yes', '--package', 'webpack@5.114.1', '--package', 'webpack-cli@6.0.1', 'webpack', 'build', source, '--target', 'node', '--mode', 'production', '--output-path', folder],
+  ['npx', '--yes', '--package', 'webpack@5.114.6', '--package', 'webpack-cli@8.1.2', 'webpack', 'build', source, '--target', 'node', '--mode', 'production', '--output-path', folder],
   here(join(folder, 'main.js')),
 ]
 /** Deno prompts for a permission only in a terminal, which `script` provides. Each prompt is answered with no. */
 const deno = (...words: readonly string[]): readonly string[] => {
-  const command = npx('deno@2.9.6', 'run', '--allow-net', '--allow-sys', ...words).join(' ')
+  const command = npx(current('deno'), 'run', '--allow-net', '--allow-sys', ...words).join(' ')
   const script = process.platform === 'linux' ? `script -qec '${command}' /dev/null` : `script -q /dev/null ${command}`
   return ['sh', '-c', `while sleep 1 && echo n; do :; done | env -u DENO_NO_PROMPT ${script}`]
 }
 const DONE_WITHOUT_PROMPT = new RegExp(`^(?![^]*Deno requests)[^]*${DONE}`)
-const restricted = (...words: readonly string[]): readonly string[] => node('24', '--permission', '--allow-fs-read=*', ...words)
+const restricted = (...words: readonly string[]): readonly string[] => here('--permission', '--allow-fs-read=*', '--allow-net', ...words)
 
 const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'node:cluster', steps: [here('forked.mjs')] },
@@ -142,14 +139,12 @@ const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
 
 const TOOLS: readonly Tool[] = [
   ...WITH_THREAD.map((tool) => ({ ...tool, title: `thread: ${tool.title}`, files: THREAD_FILES })),
-  ...['20.19.0', '22.12.0', '24', '26'].flatMap((version) => [
-    { title: `Node ${version}, import`, files: { 'main.mjs': IMPORTED }, steps: [node(version, 'main.mjs')] },
-    { title: `Node ${version}, require()`, files: { 'main.cjs': REQUIRED }, steps: [node(version, 'main.cjs')] },
-  ]),
-  { title: 'Node 20.19.0, import() in CommonJS', files: { 'later.cjs': IMPORTED_LATER }, steps: [node('20.19.0', 'later.cjs')] },
-  { title: 'Node 22.18.0, TypeScript as it is', files: { 'main.mts': IMPORTED }, steps: [node('22.18.0', 'main.mts')] },
-  { title: 'tsx', files: { 'main.mts': IMPORTED }, steps: [npx('tsx@4.23.16', 'main.mts')] },
-  { title: 'tsx, CommonJS', files: { 'main.ts': IMPORTED }, steps: [npx('tsx@4.23.16', 'main.ts')] },
+  { title: 'Node, import', files: { 'main.mjs': IMPORTED }, steps: [here('main.mjs')] },
+  { title: 'Node, require()', files: { 'main.cjs': REQUIRED }, steps: [here('main.cjs')] },
+  { title: 'Node, import() in CommonJS', files: { 'later.cjs': IMPORTED_LATER }, steps: [here('later.cjs')] },
+  { title: 'Node, TypeScript as it is', files: { 'main.mts': IMPORTED }, steps: [here('main.mts')] },
+  { title: 'tsx', files: { 'main.mts': IMPORTED }, steps: [npx(current('tsx'), 'main.mts')] },
+  { title: 'tsx, CommonJS', files: { 'main.ts': IMPORTED }, steps: [npx(current('tsx'), 'main.ts')] },
   {
     title: 'TypeScript 5.9, module: commonjs',
     files: { 'old.ts': IMPORTED },
@@ -166,13 +161,7 @@ const TOOLS: readonly Tool[] = [
       here('new/new.mjs'),
     ],
   },
-  { title: 'Vitest', files: { 'vitest/cache.test.js': TESTS }, steps: [npx('vitest@4.1.12', 'run', '--dir', 'vitest')], prints: /2 passed/ },
-  {
-    title: 'Vitest, the current one',
-    files: { 'vitest/cache.test.js': TESTS },
-    steps: [['npx', '--yes', '--package', nodePackage('24'), '--package', current('vitest'), 'vitest', 'run', '--dir', 'vitest']],
-    prints: /2 passed/,
-  },
+  { title: 'Vitest', files: { 'vitest/cache.test.js': TESTS }, steps: [npx(current('vitest'), 'run', '--dir', 'vitest')], prints: /2 passed/ },
   {
     title: 'Jest',
     files: { 'jest/package.json': '{ "type": "module", "jest": { "transform": {} } }', 'jest/cache.test.js': TESTS_OF_JEST },
@@ -189,9 +178,9 @@ const TOOLS: readonly Tool[] = [
     prints: /1 passed/,
   },
   {
-    title: 'Jest, require() on Node 24',
+    title: 'Jest, require()',
     files: { 'jest-require/package.json': '{}', 'jest-require/cache.test.js': `${program("const { Cluster } = require('rollcall')")}it('joins', main)\n` },
-    steps: [jest('jest-require', '--package', nodePackage('24'))],
+    steps: [jest('jest-require')],
     prints: /1 passed/,
   },
   { title: 'esbuild', files: { 'main.mjs': IMPORTED }, steps: [npx('esbuild@0.28.2', 'main.mjs', '--bundle', '--platform=node', '--format=esm', '--outfile=esbuild.mjs'), here('esbuild.mjs')] },
@@ -200,7 +189,7 @@ const TOOLS: readonly Tool[] = [
     title: 'Rollup',
     files: { 'main.mjs': IMPORTED },
     steps: [
-      ['npx', '--yes', '--package', 'rollup@4.71.1', '--package', '@rollup/plugin-node-resolve@16.0.3', '--package', '@rollup/plugin-commonjs@29.0.0', 'rollup',
+      ['npx', '--yes', '--package', 'rollup@5.2.1', '--package', '@rollup/plugin-node-resolve@16.1.0', '--package', '@rollup/plugin-commonjs@29.1.2', 'rollup',
         'main.mjs', '--plugin', 'node-resolve', '--plugin', 'commonjs', '--file', 'rollup.mjs'],
       here('rollup.mjs'),
     ],
@@ -215,7 +204,7 @@ const TOOLS: readonly Tool[] = [
   { title: 'Deno, with delays', files: { 'delayed.mjs': delayed(IMPORTED) }, steps: [deno('delayed.mjs')], prints: DONE_WITHOUT_PROMPT },
   { title: 'Deno, a prompt is noticed', files: { 'prompt.mjs': 'try { Deno.env.toObject() } catch {}' }, steps: [deno('prompt.mjs')], prints: /Deno requests/ },
   // These install something, and npm then links what is installed already: Deno does not follow such links.
-  ...Object.entries({ 'fastify@5.6.2': FASTIFY, 'express@5.2.1': EXPRESS }).map(([name, text]) => ({
+  ...Object.entries({ 'fastify@5.12.10': FASTIFY, 'express@5.3.0': EXPRESS }).map(([name, text]) => ({
     title: `rollcall/sim/node with ${name}`, files: { 'service.mjs': text },
     steps: [['npm', 'install', '--no-save', '--no-audit', '--no-fund', name], here('service.mjs')], prints: /the same twice/,
   })),

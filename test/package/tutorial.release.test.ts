@@ -1,7 +1,7 @@
 /** The commands and files of the tutorial and of "A service with workers", in an empty folder beside the tarball. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -9,7 +9,7 @@ import { ORDINARY_KEY } from '../ordinary.ts'
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read } from '../repository.ts'
 import { LIMIT_MS, output, pack, Project } from './packed.ts'
-import { CURRENT, current, NODE_20, NODE_24, NODE_TYPES, pathWith } from './pinned-tools.ts'
+import { CURRENT, current, pathWith } from './pinned-tools.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
@@ -23,22 +23,18 @@ async function freeTcpPort(): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-describe.runIf(process.platform === 'linux').each([
-  { major: 24, node: NODE_24, tools: [current('npm')], needsTsx: false },
-  { major: 20, node: NODE_20, tools: [], needsTsx: true },
-])('The starting pages on Node $major', ({ major, node, tools, needsTsx }) => {
+describe.runIf(process.platform === 'linux')('The starting pages', () => {
   const parent = new Project()
   const folder = join(parent.folder, 'service')
   let path = ''
   const shell = (script: string) => output(folder, 'env', path, 'sh', '-ec', script)
-  const runner = needsTsx ? 'node --import tsx' : 'node'
 
   /** The lines of a block, with free ports in place of its own. */
   async function onFreePorts(block: string) {
     const ports = {}
     for (const [port] of block.matchAll(/\b[78]0\d\d\b/g))
       ports[port] ??= await (port.startsWith('7') ? freePort() : freeTcpPort())
-    const lines = block.replaceAll(' node ', ` ${runner} `).replaceAll(/\d{4}/g, (port) => ports[port])
+    const lines = block.replaceAll(/\d{4}/g, (port) => ports[port])
     return { ports, lines: lines.split('\n') }
   }
 
@@ -57,19 +53,13 @@ describe.runIf(process.platform === 'linux').each([
   beforeAll(async () => {
     for (const name of ['rollcall', 'service']) mkdirSync(join(parent.folder, name))
     await pack(join(parent.folder, 'rollcall'))
-    path = await pathWith(node, ...tools)
-    const versions = { typescript: CURRENT.typescript, '@types/node': NODE_TYPES }
+    path = await pathWith(current('npm'))
+    const versions = { typescript: CURRENT.typescript, '@types/node': CURRENT['@types/node'] }
     await shell(setup.replaceAll(/\S+/g, (word) => (word in versions ? `${word}@${versions[word]}` : word)))
-    if (needsTsx) await shell('npm install -D tsx@4.23.16')
     const names = [...pages.matchAll(/Save this as `(.*?)`/g)].map(([, name]) => name)
     for (const [index, text] of blocksOf('ts').entries()) parent.write(`service/${names[index]}`, text)
   })
   afterAll(() => parent[Symbol.dispose]())
-
-  it('installs tsx only where Node needs it', async () => {
-    expect(await shell('node --version')).toContain(`v${major}.`)
-    expect(existsSync(join(folder, 'node_modules/tsx'))).toBe(needsTsx)
-  })
 
   it('has no type errors', async () => {
     expect(await shell('npx tsc')).toBe('')
@@ -78,7 +68,7 @@ describe.runIf(process.platform === 'linux').each([
   it('passes its tests, with a short search', async () => {
     const search = join(folder, 'faults.test.ts')
     writeFileSync(search, readFileSync(search, 'utf8').replace('{ signal })\n', '{ signal, runs: 2 })\n'))
-    expect(await shell(`${runner} --test --test-reporter=tap *.test.ts`)).toContain('# pass 4\n')
+    expect(await shell('node --test --test-reporter=tap *.test.ts')).toContain('# pass 4\n')
   })
 
   it('keeps a pool of peers in three processes', async () => {

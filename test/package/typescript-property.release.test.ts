@@ -4,16 +4,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
 import { LIMIT_MS, output, Project, run } from './packed.ts'
-import { NODE_20, pathWith } from './pinned-tools.ts'
+import { current } from './pinned-tools.ts'
 
-const NODES = { 20: NODE_20, 26: `node-linux-${process.arch}@26.10.0` }
-const paths: Record<string, string> = {}
 const tools = new Project()
 
 beforeAll(async () => {
   const flags = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
-  await output(tools.folder, 'npm', 'install', ...flags, 'tsx@4.23.18', 'typescript@5.9.3')
-  for (const [version, name] of Object.entries(NODES)) paths[version] = await pathWith(name)
+  await output(tools.folder, 'npm', 'install', ...flags, current('tsx'), 'typescript@5.9.3')
 }, LIMIT_MS)
 
 afterAll(() => tools[Symbol.dispose]())
@@ -63,9 +60,9 @@ async function projectWith(files: Record<string, string>, type?: string, compile
 /** On a busy machine, a search prints its progress. */
 const PASSED = { code: 0, out: '2 runs\n', errors: expect.stringMatching(/^(?:rollcall: \d+ s, .*\n)*$/) }
 
-describe.each(Object.keys(NODES))('On Node %s, a TypeScript property module', { timeout: LIMIT_MS }, (version) => {
+describe('A TypeScript property module', { timeout: LIMIT_MS }, () => {
   const search = (project: Project, ...env: string[]) =>
-    run(project.folder, 'env', paths[version]!, ...env, 'node', 'search.mjs')
+    run(project.folder, 'env', ...env, process.execPath, 'search.mjs')
 
   it.each(['module', 'commonjs', undefined])('loads through tsx in a package of type %s', async (type) => {
     using project = await projectWith(STORE, type, 'tsx')
@@ -123,10 +120,9 @@ describe.each(Object.keys(NODES))('On Node %s, a TypeScript property module', { 
     expect(await search(project)).toEqual(PASSED)
   })
 
-  it('needs a compiler only where an entry file does', async () => {
+  it('needs no compiler', async () => {
     using project = await projectWith(STORE, 'module')
-    const refused = { code: 1, errors: expect.stringContaining('install tsx or esbuild') }
-    expect(await search(project)).toMatchObject(version === '20' ? refused : PASSED)
+    expect(await search(project)).toMatchObject(PASSED)
   })
 
   it.each([
@@ -146,5 +142,5 @@ it('A module that Node can load is the instance that the test has imported', { t
     'search.mjs': `import './store.sim.ts'\n${SEARCH}`,
   }
   using project = await projectWith(files, 'module', 'tsx')
-  expect(await output(project.folder, 'env', paths[26]!, 'node', 'search.mjs')).toBe('loaded\n2 runs\n')
+  expect(await output(project.folder, process.execPath, 'search.mjs')).toBe('loaded\n2 runs\n')
 })

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { blocksIn } from '../readme/programs.ts'
 import { read } from '../repository.ts'
 import { LIMIT_MS, output, pack, Project, run } from './packed.ts'
-import { current, NODE_20, NODE_24, NODE_TYPES, pathWith } from './pinned-tools.ts'
+import { current } from './pinned-tools.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
@@ -25,16 +25,16 @@ describe.runIf(process.platform === 'linux')('The property in TypeScript', () =>
     onTestFinished(() => project.write(name, files.get(name)))
   }
 
-  async function searchOn(node) {
+  function searchBriefly() {
     edit('prices.test.ts', '{ signal })\n', '{ signal, runs: 3, workers: 2, reportDirectory: "reports" })\n')
-    return run(project.folder, 'env', await pathWith(node), 'sh', '-ec', search)
+    return run(project.folder, 'sh', '-ec', search)
   }
 
   beforeAll(async () => {
     const { file } = await pack(project.folder)
-    const tools = `${current('typescript')} @types/node@${NODE_TYPES} tsx@4.23.18`
+    const tools = `${current('typescript')} ${current('@types/node')}`
     await shell(`npm pkg set type=module; npm install --prefer-offline --ignore-scripts '${file}'`)
-    await shell(setup.replace('typescript @types/node tsx', `--prefer-offline ${tools}`))
+    await shell(setup.replace('typescript @types/node', `--prefer-offline ${tools}`))
     for (const [name, text] of files) project.write(name, text)
   })
   afterAll(() => project[Symbol.dispose]())
@@ -54,13 +54,13 @@ describe.runIf(process.platform === 'linux')('The property in TypeScript', () =>
     expect((await run(project.folder, 'sh', '-ec', compile)).out).toMatch(/^prices\.sim\.ts.* error TS2/m)
   })
 
-  it.each([NODE_20, NODE_24])('passes a short search on two workers, with %s', async (node) => {
-    expect(await searchOn(node)).toMatchObject({ code: 0, out: expect.stringContaining('3 runs, ') })
+  it('passes a short search on two workers', async () => {
+    expect(await searchBriefly()).toMatchObject({ code: 0, out: expect.stringContaining('3 runs, ') })
   })
 
   it('finds a wrong price', async () => {
     edit('prices.ts', '250 *', '250 +')
     const failure = expect.stringContaining('final check failed: no price is wrong')
-    expect(await searchOn(NODE_20)).toMatchObject({ code: 1, out: failure })
+    expect(await searchBriefly()).toMatchObject({ code: 1, out: failure })
   })
 })

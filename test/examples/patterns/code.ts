@@ -54,7 +54,7 @@ export function evaluate(code: string, scope: object, result = 'undefined') {
   return compiled.get(key)(load, ...Object.values(scope))
 }
 
-/** A module that Node 20 can load. `resolve` gives the URL of each file that it imports. */
+/** A module in JavaScript. `resolve` gives the URL of each file that it imports. */
 export function asModule(code: string, resolve: (file: string) => string): string {
   return withoutTypes(code).replaceAll(/(?<=from ")\.\/(.*)(?=";$)/gm, (_, file) => resolve(file))
 }

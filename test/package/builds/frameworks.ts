@@ -21,9 +21,9 @@ export const FRAMEWORKS: Readonly<Record<string, Framework>> = {
       'next@16.5.3',
       'react@19.3.1',
       'react-dom@19.3.1',
-      'typescript@5.9.3',
-      '@types/node@20.19.9',
-      '@types/react@19.2.2',
+      'typescript@7.1.2',
+      '@types/node@26.6.13',
+      '@types/react@19.3.5',
     ],
     files: {
       'next.config.mjs': 'export default { experimental: { cpus: 3 } }',
@@ -36,7 +36,7 @@ export const FRAMEWORKS: Readonly<Record<string, Framework>> = {
     mistake: { path: 'app/0/page.tsx', text: PAGE.replace('await connection()', '') },
   },
   nuxt: {
-    packages: ['nuxt@4.7.1'],
+    packages: ['nuxt@4.8.0'],
     files: {
       'nuxt.config.js': "export default { telemetry: false, routeRules: { '/': { prerender: true } } }",
       'app/app.vue': '<template>home</template>',
@@ -50,10 +50,10 @@ export const FRAMEWORKS: Readonly<Record<string, Framework>> = {
   },
   sveltekit: {
     packages: [
-      '@sveltejs/kit@3.7.0',
-      '@sveltejs/adapter-node@6.0.6',
-      '@sveltejs/vite-plugin-svelte@7.4.0',
-      'svelte@5.64.0',
+      '@sveltejs/kit@3.7.1',
+      '@sveltejs/adapter-node@6.0.7',
+      '@sveltejs/vite-plugin-svelte@7.5.0',
+      'svelte@5.66.0',
       'vite@8.4.6',
     ],
     files: {

@@ -7,7 +7,6 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { Installation } from '../installation.ts'
 import { pack, Project } from '../packed.ts'
-import { NODE_24 } from '../pinned-tools.ts'
 import { offline } from '../services/project.ts'
 import { FRAMEWORKS } from './frameworks.ts'
 
@@ -16,7 +15,7 @@ using scratch = new Project()
 const { file } = await pack(scratch.folder)
 for (const name of names) {
   assert.ok(name in FRAMEWORKS, `Unknown framework ${name}: choose from ${Object.keys(FRAMEWORKS).join(', ')}`)
-  using project = new Installation(name, [NODE_24, ...FRAMEWORKS[name].packages])
+  using project = new Installation(name, FRAMEWORKS[name].packages)
   await project.install()
   await project.run('npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', file)
   await project.run('npm', 'pkg', 'set', 'type=module')

@@ -51,7 +51,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
       'ts-jest@29.4.16',
       'typescript@5.9.3',
       '@types/jest@29.5.14',
-      '@types/node@20.19.9',
+      '@types/node@26.6.13',
     ],
     async prepare(project) {
       await offline(

@@ -71,8 +71,7 @@ async function install() {
     'conda-forge',
     ...TOOLS,
   )
-  const node = await output(folder, 'npx', '--yes', `node-linux-${process.arch}@24`, '--print', 'process.execPath')
-  process.env['PATH'] = [dirname(node.trim()), path('tools/bin'), process.env['PATH']].join(':')
+  process.env['PATH'] = [dirname(process.execPath), path('tools/bin'), process.env['PATH']].join(':')
   process.env['CHECKPOINT_DISABLE'] = '1'
   project.write('hello.nomad', text('hello.nomad').replaceAll('/opt/hello', folder))
 }

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs, promisify } from 'node:util'
 
-const PM2 = 'pm2@7.0.4'
+const PM2 = 'pm2@7.1.5'
 const RECIPE = fileURLToPath(new URL('../../../examples/workers.js', import.meta.url))
 const NAMES = ['worker-0', 'worker-1', 'worker-2']
 /** Below the range from which the system assigns ports. */

@@ -90,7 +90,7 @@ describe('A run that is no longer as it is pinned', () => {
 
 describe('Two traces', () => {
   it('are told apart by the first line in which they differ, in both', () => {
-    expect(differenceOf(['Node 20', 'Node 4'], ['a', 'b', 'c'], ['a', 'b', 'd'])).toBe('the first line that differs is 3:\n  before: a\n  before: b\n  Node 20: c\n  Node 4:  d')
+    expect(differenceOf(['earlier', 'pinned'], ['a', 'b', 'c'], ['a', 'b', 'd'])).toBe('the first line that differs is 3:\n  before: a\n  before: b\n  earlier: c\n  pinned:  d')
     expect(differenceOf(['one', 'other'], ['a', 'b'], ['a'])).toContain('  one:   b\n  other: (ended)')
     expect(differenceOf(['one', 'other'], ['a', 'b'], ['a', 'b'])).toBeUndefined()
   })
