@@ -1,4 +1,4 @@
-/** The gateway recipe of src/docs/integrations.md, compiled to CommonJS and run with the real NestJS 11. */
+/** The gateway recipe of src/docs/integrations.md, compiled to CommonJS and run with the real NestJS. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { Agent, get } from 'node:http'
@@ -12,17 +12,16 @@ import { blocksIn } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
-/** This version pins socket.io 4.8.1. */
 const NEST = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets'].map(
-  (name) => `@nestjs/${name}@11.1.9`,
+  (name) => `@nestjs/${name}@12.9.0`,
 )
 const PACKAGES = [
   ...NEST,
-  '@types/node@20.19.43',
+  '@types/node@26.6.13',
   'reflect-metadata@0.2.2',
   'rxjs@7.8.2',
   'socket.io-adapter@2.5.9',
-  'socket.io-client@4.8.1',
+  'socket.io-client@4.8.4',
 ]
 const HOST = '127.0.0.1'
 const GATEWAYS = [

@@ -14,7 +14,7 @@ import { STRAY_METADATA } from '../examples/strays.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { read } from '../repository.ts'
 
-const PACKAGES = ['undici@7.30.5', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1', 'axios@1.23.0', 'ioredis@6.2.0']
+const PACKAGES = ['undici@8.14.1', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1', 'axios@1.23.0', 'ioredis@6.2.0']
 const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
 const FILES = [
   'pool-fetch.mjs',

@@ -70,7 +70,7 @@ async function received() {
 
 beforeAll(async () => {
   const { file } = await pack(project.folder)
-  await installSocketIo(project.folder, file, 'socket.io-oldest@npm:socket.io@4.7.0', '@types/node@20.19.43')
+  await installSocketIo(project.folder, file, 'socket.io-oldest@npm:socket.io@4.7.0', '@types/node@26.6.13')
   project.write('server.mjs', read('test/adapters/server.mjs'))
   seed = new (installed('rollcall').Cluster)({ ...NETWORK, name: 'seed' })
   cleanups.push(() => seed.close())

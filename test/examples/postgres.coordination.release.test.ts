@@ -4,12 +4,12 @@ import { COMMAND_LIMIT_MS } from '../package/installation.ts'
 import { useRecipe } from './backends/recipe.ts'
 
 const project = useRecipe('postgres', [
-  '@electric-sql/pglite@0.6.3',
+  '@electric-sql/pglite@0.6.4',
   '@socket.io/postgres-adapter@0.5.0',
-  'graphile-worker@0.17.3',
-  'node-pg-migrate@9.0.0',
+  'graphile-worker@0.18.1',
+  'node-pg-migrate@9.0.1',
   'pg@8.23.1',
-  'pg-boss@10.4.2',
+  'pg-boss@12.45.0',
   'pg-listen@1.7.0',
   'socket.io@4.8.4',
 ])

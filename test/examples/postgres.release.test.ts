@@ -7,11 +7,11 @@ import { read } from '../repository.ts'
 import { useRecipe } from './backends/recipe.ts'
 import { withServer } from './backends/servers.ts'
 
-const PACKAGES = ['@electric-sql/pglite@0.6.3', 'pg@8.23.1']
+const PACKAGES = ['@electric-sql/pglite@0.6.4', 'pg@8.23.1']
 const CLIENTS = ['postgres@4.4.0', 'drizzle-orm@0.45.4', 'typeorm@1.1.4']
 const REPEATED_NUMBER = /invoice \d+ was written by m\d and m\d/
 
-const project = useRecipe('postgres', [...PACKAGES, ...CLIENTS, '@electric-sql/pglite-pgvector@0.1.3'])
+const project = useRecipe('postgres', [...PACKAGES, ...CLIENTS, '@electric-sql/pglite-pgvector@0.2.0'])
 const json = async (...args: string[]) => JSON.parse(await project.node(...args))
 /** Resolves to the report of a file of `node:test`, also if it fails. */
 const checks = (name: string) =>

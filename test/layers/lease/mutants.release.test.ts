@@ -334,7 +334,7 @@ function reformatted(): Record<string, string> {
   const style = { printWidth: 50, semi: true, singleQuote: false, useTabs: true, arrowParens: 'avoid' }
   const folder = writeFolder({ ...readFolder(SOURCE), '.oxfmtrc.json': JSON.stringify(style) })
   try {
-    execFileSync('npx', ['--yes', 'oxfmt@0.83.0', '.'], { cwd: folder })
+    execFileSync('npx', ['--yes', 'oxfmt@0.86.0', '.'], { cwd: folder })
     const files = readFolder(folder)
     expect(files['voter.ts']).toContain('return "taken";')
     return files

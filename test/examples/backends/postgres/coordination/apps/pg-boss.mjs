@@ -1,4 +1,4 @@
-import PgBoss from 'pg-boss'
+import { PgBoss } from 'pg-boss'
 import { connectionString, ignore } from './common.mjs'
 import { work } from './jobs.mjs'
 
