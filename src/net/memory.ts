@@ -31,9 +31,10 @@ export function heapMeter(): () => HeapUse {
     const { heapBytes, containerBytes } = (limits ??= memoryLimits())
     const { heapUsed: usedBytes, external: externalBytes } = IS_BUN ? process.memoryUsage() : v8Usage()
     const roomBytes = Math.max(containerBytes / 2, containerBytes - OVERHEAD_BYTES)
-    return (usedBytes + externalBytes) / roomBytes > usedBytes / heapBytes
-      ? { usedBytes: usedBytes + externalBytes, limitBytes: roomBytes }
-      : { usedBytes, limitBytes: heapBytes }
+    const totalBytes = usedBytes + externalBytes
+    return totalBytes / roomBytes > usedBytes / heapBytes
+      ? { usedBytes: totalBytes, limitBytes: roomBytes, totalBytes }
+      : { usedBytes, limitBytes: heapBytes, totalBytes }
   }
 }
 

@@ -5,7 +5,8 @@ import { Emitter } from '../../src/client/emitter.ts'
 import { Cluster } from '../../src/index.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 
-const create = () => new Emitter({ handedOver() {}, onError: (error) => expect.fail(error) })
+const create = () =>
+  new Emitter({ handedOver() {}, runHandler: (_, start) => void start(), onError: (error) => expect.fail(error) })
 
 it('keeps the order of handlers through many removals, and forgets an event without any', () => {
   const emitter = create()

@@ -2,8 +2,8 @@
  * The one path of received messages, from a feature's client to the service's handlers.
  *
  * ```
- * receive() ─► sender known? ─► inbox ─► handler exists? ─► handler ─► its promise settles
- *                  └─► hold ──────┘           └─► hold ─► inbox ─┘
+ * receive() ─► sender known? ─► inbox ─► handler exists? ─────► memory for a call? ─► handler ─► its promise settles
+ *                  └─► hold ──────┘           └─► hold ─► inbox ─┘    └─► mailbox ─► inbox ─┘
  * ```
  *
  * Each waiting message and each running handler is in the registry (work.ts), with the stage that its arrival has given
@@ -15,6 +15,7 @@ import type { MessageGate, Surroundings } from '../../surroundings.ts'
 import type { Member } from '../member.ts'
 import type { Memory } from '../memory.ts'
 import type { MemberEvent, View } from '../view.ts'
+import { Cutoff } from './cutoff.ts'
 import { Fences } from './fences.ts'
 import { MESSAGE_BYTES } from './footprint.ts'
 import { Hold } from './hold.ts'
@@ -42,7 +43,8 @@ interface IntakeContext<M> {
 export class Intake<M> {
   readonly senders: Senders<M>
   readonly fences: Fences
-  readonly work: Work
+  readonly cutoff: Cutoff = new Cutoff()
+  readonly work: Work = new Work()
   readonly inbox: Inbox
   readonly hold: Hold
   readonly #view: View<M>
@@ -54,7 +56,6 @@ export class Intake<M> {
     this.#gate = surroundings.messageGate?.()
     this.senders = new Senders(view)
     this.fences = new Fences(view, surroundings)
-    this.work = new Work(surroundings)
     this.inbox = new Inbox(context)
     this.hold = new Hold({ ...context, inbox: this.inbox, work: this.work })
   }
@@ -79,6 +80,11 @@ export class Intake<M> {
       this.#deliver(message, from, receiver, stage)
       this.work.delete(arrival)
     })
+  }
+
+  /** Runs the handler of an event as work. */
+  runHandler(consumer: string, start: () => Promise<unknown> | undefined): void {
+    void this.work.run({ consumer, stage: this.cutoff.stageOfEvent, hasCalledLeave: false }, start)
   }
 
   /** Runs a handler in order with that sender's other direct messages, which the simulator may delay. */

@@ -6,6 +6,9 @@ import type { Warn } from '../warn.ts'
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',
   full: 'too many wait for a handler of "message"; add one before start()',
+  overflow:
+    'too many wait for a "message" handler; check that it settles, and send again later when send() returns false',
+  late: 'it was sent after this member had begun to leave; let senders skip members that are leaving',
   hidden: 'that member is hidden by admit or readMetadata',
   closed: 'the cluster closed before its handler could run; call leave() with a longer timeoutMs',
 } as const
@@ -43,6 +46,12 @@ export class Losses {
     )
   }
 
+  onHeld(name: string): void {
+    this.stats.rejected++
+    const problem = `send() has dropped a message to ${JSON.stringify(name)}: its "message" handler is behind`
+    this.#warn('rejected', name, `${problem}; send it again later when send() returns false`)
+  }
+
   /** Without a name, it is this member that has ended. */
   onUnacknowledged(name: string | undefined, count: number): void {
     this.stats.lost += count
@@ -78,7 +87,7 @@ export class Losses {
 
   onUnhandled(name: string, why: keyof typeof UNHANDLED): void {
     this.stats.unhandled++
-    const budget = why === 'full' ? `. ${budgetText(this.#budget)}` : ''
+    const budget = why === 'full' || why === 'overflow' ? `. ${budgetText(this.#budget)}` : ''
     this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}${budget}`)
   }
 

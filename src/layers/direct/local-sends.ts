@@ -2,7 +2,7 @@
 import type { ClientContext } from '../../client/client.ts'
 import type { Entry, Stage } from '../../client/intake/work.ts'
 import { recordCost } from '../../client/memory.ts'
-import { PEER_QUEUE_RESERVE } from '../streams/limits.ts'
+import { PEER_QUEUE_RESERVE } from '../../protocol/tools/queue-limits.ts'
 import type { Arrivals } from './arrivals.ts'
 import type { DirectCommand, Sender } from './commands.ts'
 import { frameCost } from './frames.ts'

@@ -1,5 +1,5 @@
 import { Emitter, type Handler } from '../../client/emitter.ts'
-import type { HandlerContext } from '../../client/isolate.ts'
+import type { EventContext } from '../../client/isolate.ts'
 
 type Call = ReturnType<Emitter['calls']>[number]
 
@@ -19,7 +19,7 @@ export class GainHandlers extends Emitter {
   readonly #watcher: GainWatcher
   readonly #jobs = new WeakMap<Call, Job>()
 
-  constructor(context: HandlerContext, watcher: GainWatcher) {
+  constructor(context: EventContext, watcher: GainWatcher) {
     super(context)
     this.#watcher = watcher
   }

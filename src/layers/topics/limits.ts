@@ -16,20 +16,5 @@ export const HIGH_WATER_MARK: number = 1024 * 1024
 /** The most bytes that a client publishes before it asks the layer about backpressure. */
 export const PUBLISH_WINDOW: number = 256 * 1024
 
-/** How long a subscriber that makes no progress may delay a publisher. */
-export const STALL_TIMEOUT_MS = 5000
-
 /** The interval for checking slow subscribers, and for retrying control frames that a full queue refused. */
 export const CHECK_INTERVAL_MS = 100
-
-/** A handler with more than this waiting asks its publishers to wait too, until half of it is left. */
-export const HOLD_BYTES: number = 128 * 1024
-
-/** The same for the memory that the pending calls of a handler without `concurrency` hold, until three quarters are left. */
-export const PENDING_BYTES: number = 16 * 1024 * 1024
-
-/** They may hold this much even when those of other handlers have used up the budget. */
-export const LEAST_PENDING_BYTES: number = 1024 * 1024
-
-/** How often that request is repeated while the handler makes progress. It expires after {@link STALL_TIMEOUT_MS}. */
-export const HOLD_REFRESH_MS = 1000

@@ -11,7 +11,7 @@ it('bounds and reports the broadcasts that wait for slow handlers, and lets requ
     intake: {
       inbox: { feed: (_, given) => ((feed = given), () => {}) },
       senders: { find: (author) => author, asOfNow: (member) => member },
-      work: new Work({ now: () => 0 }),
+      work: new Work(),
     },
     lifecycle: {},
     memory: { budget: { bytes: 48 * 2 ** 20 } },

@@ -1,7 +1,7 @@
-/** Words the warning about a method's handler that has failed. Only its own member has the stack. */
-import { escaped } from '../../characters.ts'
-import { messageOf, RollcallError, withoutWholeKeys } from '../../errors.ts'
-import { fieldOf, nestedMessages, summaryOf } from '../../thrown.ts'
+/** Words the warning about a request's handler that has failed. Only its own member has the stack. */
+import { escaped } from '../characters.ts'
+import { messageOf, RollcallError, withoutWholeKeys } from '../errors.ts'
+import { fieldOf, nestedMessages, summaryOf } from '../thrown.ts'
 
 /** As many as V8 records by default. */
 const FRAMES_LIMIT = 10
@@ -15,12 +15,12 @@ const PROBLEMS = {
 export type HandlerProblem = keyof typeof PROBLEMS
 
 /** The message has the causes and the stack, because most services log nothing else of a warning. */
-export function handlerWarning(method: string, problem: HandlerProblem, cause: unknown): RollcallError {
+export function handlerWarning(name: string, problem: HandlerProblem, cause: unknown): RollcallError {
   const [what, hint] = PROBLEMS[problem]
   // The error says itself that it is no answer, as those of an object's database do.
   const remedy = fieldOf(cause, 'expose') === false ? '' : hint
   const lines = [
-    `the handler of "${method}" ${what}: ${messageOf(summaryOf(cause))}${remedy}`,
+    `the handler of "${name}" ${what}: ${messageOf(summaryOf(cause))}${remedy}`,
     ...nestedMessages(cause).map(({ relation, message }) => `  [${relation}] ${messageOf(message)}`),
   ]
   const warning = new RollcallError('ROLLCALL_REMOTE', lines.join('\n'), { cause })

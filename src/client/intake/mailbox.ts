@@ -1,21 +1,18 @@
-/** The messages that wait for one handler, because it has `concurrency` promises pending or they are this member's own. */
-import { type Stage, StageCounts } from '../../client/intake/work.ts'
-import type { Member } from '../../client/member.ts'
+/** The messages that wait for one handler. */
+import { Packer } from '../../layers/payload/packer.ts'
+import { PEER_QUEUE_RESERVE, STEADY_QUEUE_LIMIT } from '../../protocol/tools/queue-limits.ts'
 import type { Account } from '../../protocol/tools/memory.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
-import { Packer } from '../payload/packer.ts'
-import { costOf } from '../streams/channel.ts'
-import { MESSAGE_OVERHEAD, PEER_QUEUE_RESERVE, STEADY_QUEUE_LIMIT } from '../streams/limits.ts'
+import type { Member } from '../member.ts'
+import { type Stage, StageCounts } from './work.ts'
 
-/** One message, which all handlers of its topic share. */
-export interface Delivery<M> {
+/** One message, which all of its handlers share. */
+export interface Delivery<M = unknown> {
   readonly from: Member<M>
   readonly stage: Stage
   payload: Uint8Array
   /** In how many it waits. Its payload is charged to the account once. */
   mailboxes: number
-  /** A message counts once, however many handlers cannot read it. */
-  isUnreadable: boolean
 }
 
 export interface Gap {
@@ -26,11 +23,12 @@ export interface Gap {
 /** What a message takes in each further mailbox. */
 const REFERENCE_BYTES = 12
 
-export class Mailbox<M> {
+export class Mailbox<Item extends Delivery> {
   readonly #account: Account
+  readonly #overheadBytes: number
   readonly #packer = new Packer()
   /** Bound: the account. */
-  readonly #entries = new Queue<Delivery<M> | Gap>()
+  readonly #entries = new Queue<Item | Gap>()
   readonly #stages = new StageCounts()
   #bytes = 0
   /** Key: name. Bound: the entries, as for those below. */
@@ -40,12 +38,18 @@ export class Mailbox<M> {
   /** Publishers whose messages are dropped until their gap has had its turn. */
   readonly #dropping = new Set<string>()
 
-  constructor(account: Account) {
+  /** `overheadBytes` is what an entry holds beyond its payload. */
+  constructor(account: Account, overheadBytes: number) {
     this.#account = account
+    this.#overheadBytes = overheadBytes
   }
 
   get isEmpty(): boolean {
     return this.#entries.size === 0
+  }
+
+  get size(): number {
+    return this.#entries.size
   }
 
   get bytes(): number {
@@ -57,23 +61,25 @@ export class Mailbox<M> {
     return this.#stages.earliest
   }
 
-  /** `overflow` is the first of a run of dropped messages, which the caller must follow with {@link Mailbox.addGap}. */
-  add(delivery: Delivery<M>, mayBurst: boolean): 'queued' | 'overflow' | 'dropped' {
+  /** `dropped` follows {@link Mailbox.dropUntilGap}. */
+  add(delivery: Item, mayBurst: boolean): 'queued' | 'overflow' | 'dropped' {
     const { name } = delivery.from
     if (this.#dropping.has(name)) return 'dropped'
-    const bytes = bytesOf(delivery)
+    const bytes = this.#bytesOf(delivery)
     const queued = (this.#bytesFrom.get(name) ?? 0) + bytes
     const added = delivery.mailboxes === 0 ? bytes : REFERENCE_BYTES
     const hasRoom = this.isEmpty || this.#bytes + bytes <= PEER_QUEUE_RESERVE || this.#account.allows(queued, added)
-    if (!hasRoom || (!mayBurst && queued > STEADY_QUEUE_LIMIT)) {
-      this.#dropping.add(name)
-      return 'overflow'
-    }
+    if (!hasRoom || (!mayBurst && queued > STEADY_QUEUE_LIMIT)) return 'overflow'
     // A message that waits must not hold its whole datagram.
     if (delivery.mailboxes === 0) delivery.payload = this.#packer.store(delivery.payload, this.#bytes)
     this.#push(delivery)
     this.#gaps.delete(name)
     return 'queued'
+  }
+
+  /** Drops that publisher's messages until its next gap has had its turn. */
+  dropUntilGap(name: string): void {
+    this.#dropping.add(name)
   }
 
   /** Repeats a gap behind the messages that came before it, if any are waiting. */
@@ -83,7 +89,7 @@ export class Mailbox<M> {
     this.#push(gap)
   }
 
-  shift(): Delivery<M> | Gap | undefined {
+  shift(): Item | Gap | undefined {
     const entry = this.#entries.shift()
     if (entry === undefined) return undefined
     const { name } = entry.from
@@ -92,19 +98,14 @@ export class Mailbox<M> {
     return entry
   }
 
-  /** It is no longer used, so its memory is free. */
-  close(): void {
-    while (!this.isEmpty) this.shift()
-  }
-
-  #push(entry: Delivery<M> | Gap): void {
+  #push(entry: Item | Gap): void {
     this.#entries.push(entry)
     this.#count(entry, 1)
   }
 
-  #count(entry: Delivery<M> | Gap, sign: 1 | -1): void {
+  #count(entry: Item | Gap, sign: 1 | -1): void {
     const { name } = entry.from
-    const bytes = sign * bytesOf(entry)
+    const bytes = sign * this.#bytesOf(entry)
     const from = (this.#bytesFrom.get(name) ?? 0) + bytes
     if (from === 0) this.#bytesFrom.delete(name)
     else this.#bytesFrom.set(name, from)
@@ -114,8 +115,8 @@ export class Mailbox<M> {
     this.#account.used += others === 0 ? bytes : sign * REFERENCE_BYTES
     this.#stages.add(entry.stage, sign)
   }
-}
 
-function bytesOf<M>(entry: Delivery<M> | Gap): number {
-  return 'payload' in entry ? costOf(entry.payload) : MESSAGE_OVERHEAD
+  #bytesOf(entry: Item | Gap): number {
+    return this.#overheadBytes + ('payload' in entry ? entry.payload.length : 0)
+  }
 }

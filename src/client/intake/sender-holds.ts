@@ -1,24 +1,27 @@
 /**
- * Asks publishers to wait for one handler that is behind.
+ * Asks senders to wait for one handler that is behind.
  *
- * Pausing a publisher's stream would also hold back the replies that the handler may be waiting for. So messages are
- * still accepted, and their publishers slow down on this topic alone.
+ * Pausing a sender's stream would also hold back the replies that the handler may be waiting for. So messages are still
+ * accepted, and only `publish()` on that topic, or `send()`, is slowed down.
  */
-import type { Member } from '../../client/member.ts'
+import { HOLD_REFRESH_MS, STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
-import { HOLD_REFRESH_MS, STALL_TIMEOUT_MS } from './limits.ts'
+import type { Member } from '../member.ts'
 
 export interface HoldsContext {
   readonly surroundings: Surroundings
-  /** Asks those publishers to wait, or tells them that they need not any longer. */
+  /** Asks those senders to wait, or tells them that they need not any longer. */
   readonly signal: (type: 'hold' | 'release', names: readonly string[]) => void
-  /** This member's own `publish()` is about to stop waiting, because the handler makes no progress. */
-  readonly onHoldExpired: () => void
+  /**
+   * This member's own `publish()` is about to stop waiting, because the handler makes no progress. Without this, the
+   * holds do not expire.
+   */
+  readonly onExpired: (() => void) | undefined
 }
 
-export class Holds {
+export class SenderHolds {
   readonly #context: HoldsContext
-  /** The names of publishers that have been asked to wait. Key: instance. Bound: the handler's backlog. */
+  /** The names of senders that have been asked to wait. Key: instance. Bound: the handler's backlog. */
   readonly #held = new Map<string, string>()
   #refresh: Timer | undefined
   #idleMs = 0
@@ -28,13 +31,13 @@ export class Holds {
     this.#context = context
   }
 
-  /** For how long publishers have been held without progress. Counted in refreshes, so that a stall of this process adds little. */
+  /** For how long senders have been held without progress. Counted in refreshes, so that a stall of this process adds little. */
   get idleMs(): number {
     return this.#idleMs
   }
 
   has(name: string): boolean {
-    return [...this.#held.values()].includes(name)
+    return this.#held.values().some((held) => held === name)
   }
 
   add({ name, instance }: Pick<Member, 'name' | 'instance'>): void {
@@ -74,10 +77,10 @@ export class Holds {
       this.#idleMs += HOLD_REFRESH_MS
       this.#refresh = this.#scheduleRefresh()
       if (this.#idleMs >= STALL_TIMEOUT_MS) {
-        if (this.#room !== undefined) this.#context.onHoldExpired()
+        if (this.#room !== undefined) this.#context.onExpired?.()
         this.#makeRoom()
       }
-      if (hasProgressed) this.#context.signal('hold', [...this.#held.values()])
+      if (hasProgressed || this.#context.onExpired === undefined) this.#context.signal('hold', [...this.#held.values()])
     }
     return this.#context.surroundings.timer(HOLD_REFRESH_MS, refresh, { unref: true })
   }

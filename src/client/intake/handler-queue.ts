@@ -1,0 +1,233 @@
+/**
+ * Begins the calls of one subscriber or `message` handler.
+ *
+ * A call begins while there is memory for it (pending-calls.ts). Other messages wait in a mailbox, and their senders are
+ * asked to wait too (sender-holds.ts). The late messages of a leave wait apart, behind the handler's accepted work.
+ */
+import { STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
+import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
+import type { Memory } from '../memory.ts'
+import type { Warn } from '../warn.ts'
+import { footprintOf } from './footprint.ts'
+import { SHARED_TURN } from './inbox.ts'
+import type { Intake } from './intake.ts'
+import { type Delivery, type Gap, Mailbox } from './mailbox.ts'
+import { type PendingCall, PendingCalls } from './pending-calls.ts'
+import type { SenderHolds } from './sender-holds.ts'
+import { type Entry, type HandlerCall, STAGE, type Stage } from './work.ts'
+
+/** A suspended call and its promises. */
+const CALL_BYTES = 512
+
+/** With more than this waiting, the senders are asked to wait, until half of it is left. */
+const HOLD_BYTES = 128 * 1024
+
+/** How often a queue is checked. No event says that the garbage collector has made room. */
+const CHECK_MS = 250
+
+export interface QueueContext<M> {
+  readonly surroundings: Surroundings
+  readonly intake: Intake<M>
+  readonly memory: Memory
+  readonly warn: Warn
+}
+
+interface QueueOptions {
+  /** What a warning calls the handler. */
+  readonly name: string
+  readonly concurrency: number
+  /** What a waiting message holds beyond its payload. */
+  readonly overheadBytes: number
+  readonly holds: SenderHolds
+}
+
+/** `late`: it came too late for a leave. `closed`: the cluster or the subscription has ended. */
+export type DropCause = 'overflow' | 'late' | 'closed'
+
+/** As an entry of the registry, it stands for the messages that wait. */
+export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry {
+  readonly holds: SenderHolds
+  protected readonly concurrency: number
+  readonly #context: QueueContext<M>
+  readonly #name: string
+  readonly #overheadBytes: number
+  readonly #calls: PendingCalls
+  /** Hands the inbox the messages that may begin. */
+  readonly #feed: () => void
+  /** Both are created at their first message. */
+  #mailbox: Mailbox<Item> | undefined
+  #late: Mailbox<Item> | undefined
+  /** So many of the late ones do not wait for the accepted work. */
+  #urgent = 0
+  #pending = 0
+  #acceptedCalls = 0
+  /** The pending calls that may be waiting for this member's leave. */
+  #leavingCalls = 0
+  #check: Timer | undefined
+  /** Counted in checks, so that a stall of this process adds little. */
+  #stalledMs = 0
+
+  constructor(context: QueueContext<M>, { name, concurrency, overheadBytes, holds }: QueueOptions) {
+    this.#context = context
+    this.#name = name
+    this.#overheadBytes = overheadBytes
+    this.concurrency = concurrency
+    this.holds = holds
+    this.#calls = new PendingCalls(context.surroundings, context.memory.budget)
+    this.#feed = context.intake.inbox.feed(SHARED_TURN, { hasNext: () => this.#hasNext, next: () => this.#next() })
+  }
+
+  get stage(): Stage | undefined {
+    return this.#leavingCalls < this.concurrency ? (this.#mailbox?.stage ?? this.#late?.stage) : undefined
+  }
+
+  /** Whether any messages wait, apart from late ones. */
+  get hasBacklog(): boolean {
+    return this.#mailbox?.isEmpty === false
+  }
+
+  /** Needs a turn of the inbox. An urgent message begins beside the accepted work even if it is late, as do those before it. */
+  receive(item: Item, isUrgent: boolean = false): void {
+    if (item.stage !== STAGE.late && !this.hasBacklog && this.#hasRoom) return this.begin(item, item.stage)
+    this.#enqueue(item)
+    if (isUrgent) this.#urgent = this.#late?.size ?? 0
+    if (this.#hasNext) this.#next()
+  }
+
+  /** The handler runs in a microtask at the earliest. */
+  receiveLater(item: Item): void {
+    this.#enqueue(item)
+    this.#context.surroundings.handedOver()
+    void Promise.resolve().then(this.#feedInContext)
+  }
+
+  /** Repeats a gap behind the messages that came before it, if any are waiting. */
+  addGap(gap: Gap): void {
+    this.#mailbox?.addGap(gap)
+    this.#late?.addGap(gap)
+  }
+
+  /** Drops the messages that wait. */
+  end(): void {
+    for (const mailbox of [this.#mailbox, this.#late])
+      for (let entry = mailbox?.shift(); entry !== undefined; entry = mailbox?.shift())
+        if ('payload' in entry) this.drop(entry, mailbox === this.#late ? 'late' : 'closed')
+    this.#check?.cancel()
+    this.#context.intake.work.delete(this)
+    this.holds.release()
+  }
+
+  /** Decodes the message, and passes it to {@link run} unless it is skipped. */
+  protected abstract begin(item: Item, stage: Stage): void
+
+  protected abstract drop(item: Item, cause: DropCause): void
+
+  /** Its caller waits for a reply, so it begins even after the cutoff. */
+  protected abstract isRequest(item: Item): boolean
+
+  /** Whether its sender can be asked to wait. */
+  protected abstract canHold(item: Item): boolean
+
+  protected run(item: Item, stage: Stage, data: unknown, start: () => Promise<unknown> | undefined): void {
+    const call: HandlerCall = { consumer: this.#name, stage, hasCalledLeave: false }
+    const result = this.#context.intake.work.run(call, start)
+    if (result === undefined) return this.holds.onProgress()
+    this.#watch(call, this.#calls.add(result, CALL_BYTES + footprintOf(data, item.payload.length)))
+  }
+
+  /** After an overflow, so that one gap covers all that is missing. */
+  protected dropUntilGap(name: string): void {
+    this.#mailbox?.dropUntilGap(name)
+  }
+
+  protected get isIdle(): boolean {
+    return this.#pending === 0
+  }
+
+  get #hasRoom(): boolean {
+    return this.#pending < this.concurrency && this.#calls.hasRoom
+  }
+
+  get #hasNext(): boolean {
+    if (this.hasBacklog) return this.#hasRoom
+    return this.#late?.isEmpty === false && (this.#acceptedCalls === 0 || this.#urgent > 0) && this.#hasRoom
+  }
+
+  readonly #feedInContext = (): void => {
+    if (this.#hasNext) inStartContext(this.#context.surroundings, this.#feedFromMicrotask)
+  }
+
+  readonly #feedFromMicrotask = (): void => {
+    this.#context.intake.inbox.chargeMicrotasks()
+    this.#feed()
+  }
+
+  #enqueue(item: Item): void {
+    const { intake, memory } = this.#context
+    const isLate = item.stage === STAGE.late
+    const mailbox = isLate
+      ? (this.#late ??= new Mailbox(memory.received, this.#overheadBytes))
+      : (this.#mailbox ??= new Mailbox(memory.received, this.#overheadBytes))
+    const isBehind = mailbox.bytes > HOLD_BYTES
+    const outcome = mailbox.add(item, this.holds.idleMs < STALL_TIMEOUT_MS)
+    if (outcome === 'queued') intake.work.add(this)
+    // A leaving member must not slow its senders down for messages that it may never handle.
+    if (!isLate && isBehind && outcome !== 'dropped' && this.canHold(item)) this.holds.add(item.from)
+    if (!isLate) this.#check ??= this.#scheduleCheck()
+    if (outcome === 'overflow') this.drop(item, isLate ? 'late' : 'overflow')
+  }
+
+  #next(): void {
+    const { work, cutoff } = this.#context.intake
+    const mailbox = (this.hasBacklog ? this.#mailbox : this.#late) as Mailbox<Item>
+    const entry = mailbox.shift() as Item | Gap
+    if (mailbox === this.#late && this.#urgent > 0) this.#urgent--
+    this.#stalledMs = 0
+    if (!('payload' in entry)) entry.emit()
+    else if (entry.stage !== STAGE.late || this.isRequest(entry)) this.begin(entry, entry.stage)
+    else if (cutoff.hasPassed) this.drop(entry, 'late')
+    else this.begin(entry, STAGE.begun)
+    if (this.hasBacklog || this.#late?.isEmpty === false) work.onChange?.()
+    else work.delete(this)
+    if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2) this.holds.release()
+  }
+
+  /** A method of its own, so that a pending call does not keep its message. */
+  #watch(call: HandlerCall, pending: PendingCall): void {
+    this.#count(call, 1)
+    call.onSettled = () => {
+      this.#count(call, -1)
+      this.#calls.onSettled(pending)
+      this.holds.onProgress()
+      if (this.#hasNext) this.#feedFromMicrotask()
+    }
+  }
+
+  #count({ stage, hasCalledLeave }: HandlerCall, sign: 1 | -1): void {
+    this.#pending += sign
+    if (hasCalledLeave) this.#leavingCalls += sign
+    else if (stage === STAGE.accepted || stage === STAGE.own) this.#acceptedCalls += sign
+  }
+
+  #scheduleCheck(): Timer {
+    const check = (): void => {
+      this.#check = this.hasBacklog ? this.#scheduleCheck() : undefined
+      this.#stalledMs = this.hasBacklog ? this.#stalledMs + CHECK_MS : 0
+      this.#feedInContext()
+      if (this.#stalledMs > STALL_TIMEOUT_MS) this.#warnOfStall()
+    }
+    return this.#context.surroundings.timer(CHECK_MS, check, { unref: true })
+  }
+
+  #warnOfStall(): void {
+    const reason = this.#pending < this.concurrency ? 'there is no memory for more' : 'that is its concurrency'
+    const problem = `messages have waited for ${this.#name} for ${STALL_TIMEOUT_MS / 1000} s, and none has begun`
+    const state = `${this.#pending === 1 ? '1 call is' : `${this.#pending} calls are`} pending, and ${reason}`
+    const remedy = 'find what the calls wait for, and give that a timeout'
+    this.#context.warn(
+      { kind: 'handler-stall', about: this.#name },
+      'ROLLCALL_TIMEOUT',
+      `${problem}: ${state}; ${remedy}`,
+    )
+  }
+}

@@ -1,0 +1,54 @@
+/** One handler of the `message` event, and the messages that wait for it. */
+import type { Isolated } from '../isolate.ts'
+import type { Arrival } from './arrival.ts'
+import { MESSAGE_BYTES } from './footprint.ts'
+import { type DropCause, HandlerQueue, type QueueContext } from './handler-queue.ts'
+import { type HoldsContext, SenderHolds } from './sender-holds.ts'
+import type { Stage } from './work.ts'
+
+/** For the caller of `ask()`. */
+const REFUSALS: Readonly<Record<DropCause, string>> = {
+  overflow: 'too many messages wait for its "message" handler; try again later',
+  late: 'it is leaving; ask another member',
+  closed: 'it has closed; ask another member',
+}
+
+export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
+  readonly #call: Isolated<unknown[]>
+  /** How many messages this member had sent when the handler was last idle. */
+  #sentWhenIdle = 0
+
+  constructor(call: Isolated<unknown[]>, context: QueueContext<M>, signal: HoldsContext['signal']) {
+    // The hold never expires: a refused send() stops nobody else, and an accepted one would be lost.
+    const holds = new SenderHolds({ surroundings: context.surroundings, signal, onExpired: undefined })
+    super(context, { name: 'a "message" handler', concurrency: Infinity, overheadBytes: MESSAGE_BYTES, holds })
+    this.#call = call
+  }
+
+  /**
+   * Needs a turn of the inbox. `sent` counts this member's own messages. If it has sent one since the running calls
+   * began, a late `send()` may be the answer that they wait for.
+   */
+  add(arrival: Arrival<M>, sent: number): void {
+    if (this.isIdle) this.#sentWhenIdle = sent
+    this.receive(arrival, arrival.how === 'ask' || (arrival.how === 'send' && sent > this.#sentWhenIdle))
+  }
+
+  protected begin(arrival: Arrival<M>, stage: Stage): void {
+    const message = arrival.recipients?.request.isSkipped === true ? undefined : arrival.open()
+    if (message !== undefined) this.run(arrival, stage, message.data, () => this.#call(message))
+  }
+
+  protected drop(arrival: Arrival<M>, cause: DropCause): void {
+    arrival.onLost(cause)
+    arrival.recipients?.onDropped(REFUSALS[cause])
+  }
+
+  protected isRequest({ how }: Arrival<M>): boolean {
+    return how === 'ask'
+  }
+
+  protected canHold({ how }: Arrival<M>): boolean {
+    return how === 'send'
+  }
+}
