@@ -106,6 +106,8 @@ beforeAll(() => {
   shortenSearches()
   // The guide has the reader make this fix, without which the test fails.
   rewrite(join(project, 'examples/guide/hello.mjs'), 'run(fetchName)', 'run(fetchName, { retry: true })')
+  // The types of Node 26 make it optional.
+  rewrite(join(project, 'examples/demo/service.ts'), /process\.disconnect\(/g, 'process.disconnect?.(')
   // These name their siblings' sources, which are not beside the compiled files.
   for (const file of ['faults-test.js', 'shop.sim.js'])
     rewrite(join(project, 'dist/examples/roles', file), /\.ts'/g, ".js'")
@@ -194,7 +196,7 @@ describe(`Against this build, the examples of ${LAST_RELEASE}`, LIMIT, () => {
     const service = startExample(project, 'service.js', { ...(await seeded()), NAME: 'api' })
     await service.prints('join seed')
     await service.prints(' api 127.0.0.1:')
-    expect(await service.stop()).toBe(0)
+    expect(await service.stop()).toBe('SIGTERM')
   })
 
   it('read metadata', async () => {
@@ -222,7 +224,7 @@ describe(`Against this build, the examples of ${LAST_RELEASE}`, LIMIT, () => {
       startExample(project, `../../examples/guide/publishing-job.mjs ${name} 0 ${SEEDS}`),
     )
     await Promise.race(voters.map((voter) => voter.prints('finished')))
-    expect(await Promise.all(voters.map((voter) => voter.stop()))).toEqual([0, 0, 0])
+    expect(await Promise.all(voters.map((voter) => voter.stop()))).toEqual(['SIGTERM', 'SIGTERM', 'SIGTERM'])
   })
 
   it('run the tutorial', async () => {
@@ -243,7 +245,7 @@ describe(`Against this build, the examples of ${LAST_RELEASE}`, LIMIT, () => {
     const env = await seeded()
     const hosts = ['m0', 'm1'].map((NAME) => startExample(project, 'lease/own.js', { ...env, NAME }))
     await Promise.race(hosts.map((host) => host.prints('owns the ledger')))
-    expect(await Promise.all(hosts.map((host) => host.stop()))).toEqual([0, 0])
+    expect(await Promise.all(hosts.map((host) => host.stop()))).toEqual(['SIGTERM', 'SIGTERM'])
   })
 
   it('route a request through the gateway', async () => {

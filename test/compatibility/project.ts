@@ -38,10 +38,11 @@ export function startExample(project: string, line: string, env: Record<string, 
         if (ended) throw new Error(`${line} ended without printing "${expected}":\n${text}`)
       }
     },
-    /** Resolves with the exit code. */
-    async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
+    /** Resolves with the exit code, or with the signal that has ended it. */
+    async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | string> {
       child.kill(signal)
-      return (await closed)[0]
+      const [code, endedBy] = await closed
+      return code ?? endedBy
     },
   }
 }
