@@ -4,18 +4,21 @@ import { messageOf } from '../errors.ts'
 import type { Cluster, Member } from '../index.ts'
 import type { Surroundings } from '../surroundings.ts'
 import type { Settings } from './options.ts'
+import { WriteOrder } from './order.ts'
 
 export class Kind<State = unknown> {
   readonly name: string
   readonly cluster: Cluster
   readonly support: ObjectsSupport
   readonly settings: Settings<State>
+  readonly order: WriteOrder
 
   constructor(name: string, cluster: Cluster, settings: Settings<State>) {
     this.name = name
     this.cluster = cluster
     this.support = cluster.objectsSupport
     this.settings = settings
+    this.order = new WriteOrder(this.timer)
   }
 
   hosts(): readonly Member[] {

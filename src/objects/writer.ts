@@ -1,12 +1,16 @@
 /** Saves the writes of one object. None is lost or applied twice, however many members have a copy. */
+import type { ReplyTimeouts } from '../client/reply-timeouts.ts'
 import type { EarlyReply } from '../cluster/object-kinds.ts'
 import { type Batch, Batches, type Thrown } from './batch.ts'
 import type { Call } from './call.ts'
 import type { Copy, CopyParts, Loaded } from './copy.ts'
 import { CODES, failure } from './request.ts'
+import type { StoreCheck } from './store-check.ts'
 import { wasSaved } from './version.ts'
 
 export interface WriterParts<State extends object> extends CopyParts<State> {
+  readonly timeouts: ReplyTimeouts
+  readonly storeCheck: StoreCheck<State>
   /** How long the save of several writes should take at most. */
   readonly batchMs: number
 }
@@ -57,6 +61,7 @@ export class Writer<State extends object> {
     try {
       if (await copy.save(loaded, version)) {
         this.#batches.onSaved(batch.size, now() - beganAt)
+        if (this.#parts.storeCheck.isDue(batch)) await this.#checkStore(batch, queue, now() - beganAt)
         return acknowledge(batch)
       }
       const isSaved = wasSaved(version, expected, (await copy.load(CODES.uncertain)).version)
@@ -69,6 +74,17 @@ export class Writer<State extends object> {
       if (!isSettled) for (const call of batch.keys()) call.reject(error)
       if (batch.size > 1) this.#batches.onSpoiled(now() - beganAt)
     }
+  }
+
+  /** A slow database must not fail saved writes for this, so their replies wait only briefly. Later writes wait for its end. */
+  async #checkStore(batch: Batch<State>, queue: ReadonlySet<Call<State>>, savedMs: number): Promise<void> {
+    const { storeCheck, timeouts, batchMs } = this.#parts
+    const hasFailedBefore = batch.keys().some(({ job }) => job.check?.restores === 'no')
+    const timeout = hasFailedBefore
+      ? undefined
+      : timeouts.start(Math.max(0, batchMs - savedMs), () => acknowledge(batch))
+    await storeCheck.run(this.#copy, batch, this.#copy.loadMs <= batchMs || queue.size === batch.size)
+    timeout?.cancel()
   }
 
   /** The state may be half changed. And the error counts only if that state was saved, and is the latest. */

@@ -102,10 +102,11 @@ it('Loaded objects, loads, refused saves and failed saves are counted by kind', 
   await call(one, 'all')
   await call(other, 'add')
   for (const key of ['k', 'second', 'bad', 'bad', 'bad']) await call(one, 'add', key)
-  expect(stats(one)).toEqual({ loaded: 2, loads: 6, refusedSaves: 1, failedSaves: 3 })
+  expect(stats(one)).toEqual({ loaded: 2, loads: 6, failedLoads: 0, refusedSaves: 1, failedSaves: 3 })
   expect(prometheusText(sim.cluster(one).stats()).match(/^rollcall_object.*/gm)).toEqual([
     'rollcall_objects_loaded{kind="list"} 2',
     'rollcall_object_loads_total{kind="list"} 6',
+    'rollcall_object_failed_loads_total{kind="list"} 0',
     'rollcall_object_refused_saves_total{kind="list"} 1',
     'rollcall_object_failed_saves_total{kind="list"} 3',
   ])

@@ -1,0 +1,100 @@
+/** Tests the user's queries after a first save, for the mistakes that would show only when a key moves. */
+import { types } from 'node:util'
+import { isPlainObject } from '../input/realm.ts'
+import type { Batch } from './batch.ts'
+import type { Copy, CopyParts, Loaded } from './copy.ts'
+import { isSame, outline, type Part, partsOf, pathOf, valueAt } from './outline.ts'
+import { CODES, failure } from './request.ts'
+
+const IGNORES_EXPECTED =
+  'save() has returned true for a wrong expected version, so writes would be lost when a key moves; ' +
+  'store the state only if the stored version is the expected one, and return whether that was so'
+
+/** One for each kind. */
+export class StoreCheck<State extends object> {
+  readonly #parts: CopyParts<State>
+  #isSaveTested = false
+  #ignoresExpected = false
+
+  constructor(parts: CopyParts<State>) {
+    this.#parts = parts
+  }
+
+  /** Why no write may begin, if none may. */
+  get refusal(): Error | undefined {
+    return this.#ignoresExpected ? failure(CODES.notLoaded, IGNORES_EXPECTED) : undefined
+  }
+
+  isDue(batch: Batch<State>): boolean {
+    if (!this.#isSaveTested) return true
+    for (const { job } of batch.keys()) if (job.check?.restores !== 'yes') return true
+    return false
+  }
+
+  /** That batch was just saved. It rejects the calls that have met a mistake, and never throws. */
+  async run(copy: Copy<State>, batch: Batch<State>, mayReload: boolean): Promise<void> {
+    const saved = copy.loaded as Loaded<State>
+    const toRestore = partsOf(saved.state).filter(({ value }) => classOf(value) !== undefined)
+    try {
+      const untested = [...batch.keys()].filter(({ job }) => job.check?.restores !== 'yes')
+      if (!this.#isSaveTested) {
+        this.#isSaveTested = true
+        // A save may fail for its empty log, which proves nothing.
+        this.#ignoresExpected = await this.#acceptsWrongVersion(copy, saved).catch(() => (copy.unload(), false))
+        if (this.#ignoresExpected)
+          for (const call of batch.keys()) call.reject(failure(CODES.uncertain, IGNORES_EXPECTED))
+      }
+      if (untested.length === 0 || (toRestore.length > 0 && !mayReload)) return
+      const again = toRestore.length > 0 ? await copy.load(CODES.uncertain) : saved
+      if (again.version !== saved.version) return
+      const lost = toRestore.find((part) => isFlattened(part.value, valueAt(again.state, part)))
+      for (const call of untested) {
+        const { check } = call.job
+        if (lost !== undefined) call.reject(failure(CODES.uncertain, notRestored(lost)))
+        // After a mistake, a write that happens to store no such value does not clear its method.
+        if (check !== undefined && (check.restores === 'unknown' || toRestore.length > 0))
+          check.restores = lost === undefined ? 'yes' : 'no'
+      }
+    } catch {
+      // The load has failed. The next call meets that too, or tries this again.
+    }
+  }
+
+  async #acceptsWrongVersion(copy: Copy<State>, { state, version }: Loaded<State>): Promise<boolean> {
+    const { database, nextVersion } = this.#parts
+    const isStored = async (sent: string): Promise<boolean> =>
+      (await database.version(copy.key, CODES.uncertain)) === sent
+    const before = outline(state)
+    const [first, second] = [nextVersion(version), nextVersion(version)]
+    if (!(await database.trySave(copy.key, state, { expected: nextVersion(version), version: first }))) {
+      // A refused save may leave the state unfit for the next one.
+      if (!isSame(before, outline(state))) copy.unload()
+      return false
+    }
+    try {
+      if (await isStored(first)) return true
+      // Either it returns true whatever has happened, or it skips a save that changes nothing.
+      await database.trySave(copy.key, state, { expected: version, version: second })
+      return await isStored(second)
+    } finally {
+      copy.unload()
+    }
+  }
+}
+
+function classOf(value: unknown): 'Date' | 'Set' | 'Map' | undefined {
+  if (types.isDate(value)) return 'Date'
+  if (types.isSet(value)) return 'Set'
+  return types.isMap(value) ? 'Map' : undefined
+}
+
+/** A value that is missing may be a cache, which `save` leaves out on purpose. */
+function isFlattened(saved: object, loaded: unknown): boolean {
+  if (types.isDate(saved)) return typeof loaded === 'string' || typeof loaded === 'number'
+  return isPlainObject(loaded) || Array.isArray(loaded)
+}
+
+function notRestored(part: Part): string {
+  const remedy = 'convert it in save() and load(), or keep only numbers, text, arrays and plain objects in the state'
+  return `${pathOf(part)} was saved as a ${classOf(part.value)}, and load() does not restore that; ${remedy}`
+}
