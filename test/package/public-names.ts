@@ -52,6 +52,8 @@ function addStatement(module, statement) {
   }
   const declaration = statement.declaration ?? statement
   for (const node of declaration.declarations ?? [declaration]) {
+    // The overloads for node:events add no name.
+    if (node.id?.value === 'node:events') continue
     if (node.type === 'TSModuleDeclaration') module.augmentations.push(node)
     else if (node.id) module.declarations.push({ node, start })
     if (statement.declaration) module.exports.push(node.id.name)

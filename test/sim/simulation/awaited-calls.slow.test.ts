@@ -38,6 +38,8 @@ describe('When the process is about to exit', () => {
       call: (cluster) => cluster.method('echo').call('m1', 'hello'),
       askAll: (cluster) => Array.fromAsync(cluster.askAll('hello')),
       events: (cluster) => Array.fromAsync(cluster.events()),
+      settled: (cluster) => Array.fromAsync(cluster.settled()),
+      pool: (cluster) => cluster.pool({ endpoint: ({ name }) => name }).run((name) => cluster.ask(name, 'hello')),
       'Promise.all': (cluster) => Promise.all([cluster.waitFor(3), cluster.waitFor(4)]),
     }),
   )('an awaited %s gives one warning', async (_, call) => {
