@@ -76,6 +76,8 @@ export function dataContract(driver: ContractDriver): void {
     async function pair(options = {}) {
       const a = await first(options)
       const b = await joined(a, { ...options, name: 'b' })
+      // A test may end before its last message is acknowledged.
+      for (const member of [a, b]) member.on('warning', () => {})
       await world.settle(Promise.all([a.waitFor('b'), b.waitFor('a')]))
       return { a, b }
     }

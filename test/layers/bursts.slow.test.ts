@@ -81,8 +81,9 @@ describe.each(sample([false, true]))('A burst, with thread: %s,', (thread) => {
     await sim.settle(publish('other', 1))
     for (const name of peers.slice(0, 2)) sim.vanish(name)
     const calls = peers.map((name, index) => publish(name, index < 2 ? 100 : 10))
-    // Each queue gets a third of what it finds. The publishes leave 104 of 256 MiB, but a thread reports that later.
-    expect(peers.map((name, index) => send(name, index < 2 ? 100 : 10))).toEqual(thread ? [85, 56, 10] : [34, 23, 10])
+    // Each queue gets a third of what it finds. The publishes leave 104 of 256 MiB.
+    // A thread reports that in steps of 8 MiB.
+    expect(peers.map((name, index) => send(name, index < 2 ? 100 : 10))).toEqual([thread ? 35 : 34, 23, 10])
     await sim.settle(Promise.all(calls))
     await sim.run(1000)
     expect(logs[2].filter((entry) => entry !== 'gap')).toEqual([...range(10), ...range(10)])

@@ -71,10 +71,12 @@ const SCENES = {
   },
 
   /** Publishes all in one loop, and sends what fits. */
-  async burst({ names: [name], publishes, sends, bytes }) {
+  async burst({ names: [name], publishes, sends, bytes, isBodyShared }) {
     const cluster = await join([name])
-    for (const _ of range(publishes)) void cluster.topic(name).publish(new Uint8Array(bytes))
-    const accepted = range(sends).filter(() => cluster.send(name, new Uint8Array(bytes))).length
+    const shared = new Uint8Array(bytes)
+    const body = () => (isBodyShared ? shared : new Uint8Array(bytes))
+    for (const _ of range(publishes)) void cluster.topic(name).publish(body())
+    const accepted = range(sends).filter(() => cluster.send(name, body())).length
     return { accepted, received: await countAt(cluster, name) }
   },
 

@@ -44,6 +44,17 @@ describe('A small process warns, drops and survives', () => {
   })
 
   it.for([
+    ['publishes', 400, 0],
+    ['sends', 0, 400],
+  ])('with a thread, and 400 %s of 1 MB in one loop', async ([, publishes, sends], { annotate }) => {
+    const input = { ...SMALL, thread: true, publishes, sends, bytes: 1_000_000, isBodyShared: true }
+    const { overflows, peakMiB } = await besidePeers(1, 0, 'burst', input)
+    await annotate(`${peakMiB} MiB`)
+    expect(overflows).not.toEqual([])
+    expect(peakMiB).toBeLessThanOrEqual(200)
+  })
+
+  it.for([
     ['messages that have no handler', 'send', 1500, 170],
     ['four slow handlers', 'publish', 10_000, 220],
   ])('with %s', async ([, how, count, mostMiB], { annotate }) => {
