@@ -1,16 +1,22 @@
 /** The faults of a run as labelled periods. */
 import { cutWords } from '../network/firewall.ts'
+import { STOP_SIGNALS } from '../process/signals.ts'
 import type { StepPeriod } from '../record/periods.ts'
+import { actionOf } from '../scenario/actions.ts'
 import { needsFinalHeal } from '../scenario/final-heal.ts'
+import { namedIn } from '../scenario/scenario.ts'
 import { enumerated, linkText, sentence } from '../scenario/sentences.ts'
+import type { Cause } from './causes.ts'
 import { type Event, isAboutProcess, KIND } from './events.ts'
 import type { History, RecordedHost } from './history.ts'
+import type { Leave } from './leaves.ts'
 import { fitted } from './svg.ts'
-import { durationText, hostsText, shortened } from './words.ts'
+import { durationText, hostsText, shortened, shortHostsText } from './words.ts'
 
 /** Something that was done to the cluster, with what undid it. */
 export interface Band {
-  readonly kind: 'down' | 'still' | 'split' | 'link' | 'point' | 'quiet' | 'failure'
+  readonly kind: 'down' | 'leave' | 'still' | 'split' | 'link' | 'point' | 'quiet' | 'failure'
+  readonly cause: Cause
   readonly fromMs: number
   /** The same for what has no length. */
   readonly toMs: number
@@ -23,41 +29,55 @@ export interface Band {
   readonly what: string
   /** Whose processes ended or stood still, by number. */
   readonly hosts: readonly number[]
+  /** Those, and the other hosts that its step names. */
+  readonly named: readonly number[]
+  /** Of a leave: how it went. */
+  readonly leave?: Pick<Leave, 'isAnnounced' | 'ending' | 'isInterrupted'>
+  /** Of a signal or a process's end that is part of a leave: when that began. */
+  readonly leaveMs?: number | undefined
 }
 
 /** Characters in the label of a band. */
 const MOST_LABEL = 40
 /** And in the name of each side of a split. */
-const MOST_SIDE = 18
+const MOST_SIDE = 20
 /** When the faults end, steps of these kinds restore the network. Any other step at that time is the last fault. */
 const RESTORED: ReadonlySet<StepPeriod['step']['do']> = new Set(['network', 'translate', 'forward'])
 
 export function bandsOf(
   { hosts, backends, endings, signals, scenario, quietMs = Infinity, failure }: History,
   periods: readonly StepPeriod[],
+  leaves: readonly Leave[],
   events: readonly Event[],
   endMs: number,
 ): readonly Band[] {
-  const numberOf = (name: string): number => hosts.findIndex((host) => host.name === name)
-  const bands = [...downs(endings, events, endMs)]
-  for (const { step, fromMs, toMs } of periods) {
+  const numbers = new Map(hosts.map(({ name }, host) => [name, host]))
+  const numbered = (names: readonly string[]): readonly number[] => names.flatMap((name) => numbers.get(name) ?? [])
+  /** By name: the index of the period in which the host was added. */
+  const additions = new Map(periods.flatMap(({ step }, index) => (step.do === 'add' ? [[step.host, index]] : [])))
+  const leavesByHost = Map.groupBy(leaves, ({ host }) => host)
+  const bands = [...leaves.map((leave) => leaveBand(leave, endMs)), ...downs(endings, leaves, events, endMs)]
+  for (const [index, { step, fromMs, toMs }] of periods.entries()) {
     if ((fromMs === quietMs && RESTORED.has(step.do)) || fromMs > endMs) continue
     const add = (kind: Band['kind'], label: string, host?: string, what = label): void =>
       void bands.push({
         kind,
+        cause: actionOf(step),
         label,
         tooltip: shortened(sentence(step)),
         what,
         fromMs,
         toMs: kind === 'point' ? fromMs : Math.min(toMs, endMs),
         isOpen: kind !== 'point' && toMs > endMs,
-        hosts: host === undefined ? [] : [numberOf(host)],
+        hosts: numbered(host === undefined ? [] : [host]),
+        named: numbered(namedIn(step).map((named) => named.host)),
       })
     switch (step.do) {
       case 'partition': {
         const shared = step.shared ?? []
         const parted = new Set([...step.groups.flat(), ...shared])
-        const rest = hosts.map(({ name }) => name).filter((name) => !parted.has(name))
+        const exists = (name: string): boolean => (periods[additions.get(name) ?? index] as StepPeriod).fromMs <= fromMs
+        const rest = [...numbers.keys().filter((name) => !parted.has(name) && exists(name))]
         const sides = [...step.groups, rest].filter((side) => side.length > 0)
         const reached = shared.length === 0 ? '' : `, all reach ${sideText(shared, backends)}`
         add(
@@ -141,13 +161,11 @@ export function bandsOf(
         if (step.perMillion !== 0) add('link', `${step.host} clock drifts`)
         break
       case 'leave':
-        if (step.graceMs !== undefined) add('link', `stopping, ${durationText(step.graceMs)} of grace`, step.host)
-        break
       case 'crash':
       case 'exit':
       case 'vanish':
       case 'restart':
-        // The ends and starts of the processes are drawn.
+        // The leaves, and the ends and starts of the processes, are drawn.
         break
       case 'heal':
         // It ends the bands of partitions and cuts.
@@ -157,43 +175,61 @@ export function bandsOf(
     }
   }
   for (const { atMs, host, signal } of signals) {
-    bands.push({
-      kind: 'point',
-      label: `got ${signal}`,
-      what: signal,
-      fromMs: atMs,
-      toMs: atMs,
-      hosts: [numberOf(host)],
-    })
+    const own = numbered([host])
+    const leave = leavesByHost.get(own[0] ?? -1)?.find(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs)
+    const leaveMs = STOP_SIGNALS.has(signal) ? leave?.fromMs : undefined
+    // The pause between these two is the fault.
+    const cause = signal === 'SIGSTOP' || signal === 'SIGCONT' ? 'remark' : 'signal'
+    bands.push({ ...point('point', cause, `got ${signal}`, atMs, own), what: signal, leaveMs })
   }
   const quiet = scenario !== undefined && needsFinalHeal(scenario) ? 'healed, no more faults' : 'no more faults'
-  if (quietMs <= endMs)
-    bands.push({ kind: 'quiet', label: quiet, what: quiet, fromMs: quietMs, toMs: quietMs, hosts: [] })
-  if (failure !== undefined)
-    bands.push({ kind: 'failure', label: 'FAILED', what: 'FAILED', fromMs: endMs, toMs: endMs, hosts: [] })
+  if (quietMs <= endMs) bands.push(point('quiet', 'remark', quiet, quietMs))
+  if (failure !== undefined) bands.push(point('failure', 'remark', 'FAILED', endMs))
   return joined(bands, hosts)
 }
 
+function point(kind: Band['kind'], cause: Cause, label: string, atMs: number, hosts: readonly number[] = []): Band {
+  return { kind, cause, label, what: label, fromMs: atMs, toMs: atMs, hosts, named: hosts }
+}
+
+function leaveBand({ host, fromMs, toMs, graceMs, ...leave }: Leave, endMs: number): Band {
+  const label = graceMs === undefined ? 'leaving' : `stopping, ${durationText(graceMs)} of grace`
+  const start = point('leave', graceMs === undefined ? 'leave' : 'stop', label, fromMs, [host])
+  return { ...start, toMs: Math.min(toMs, endMs), isOpen: toMs > endMs, leave }
+}
+
 /** The times in which no process ran on a host. */
-function downs(endings: readonly string[], events: readonly Event[], endMs: number): readonly Band[] {
-  const lives = events.filter(({ kind }) => isAboutProcess(kind))
-  let ended = 0
-  return lives.flatMap(({ kind, atMs: fromMs, observer }, index): readonly Band[] => {
-    if (kind !== KIND.end) return []
-    const next = lives.find((later, place) => place > index && later.observer === observer)
-    const [toMs, isOpen] = [next?.atMs ?? endMs, next === undefined]
-    const how = endings[ended++] ?? 'ended'
-    const label = toMs > fromMs || isOpen || how === 'restarted' ? how : `${how} and restarted`
-    return [
-      { kind: toMs > fromMs || isOpen ? 'down' : 'point', label, what: label, fromMs, toMs, isOpen, hosts: [observer] },
-    ]
-  })
+function downs(
+  endings: readonly string[],
+  leaves: readonly Leave[],
+  events: readonly Event[],
+  endMs: number,
+): readonly Band[] {
+  const completed = leaves.filter(({ ending, isInterrupted }) => ending !== undefined && !isInterrupted)
+  const leaveStarts = new Map(completed.map(({ host, fromMs, toMs, ending }) => [`${host} ${toMs} ${ending}`, fromMs]))
+  /** By host: the time of its next start. The walk goes backwards. */
+  const startsMs = new Map<number, number>()
+  const bands: Band[] = []
+  let ended = endings.length
+  for (const { kind, atMs, observer } of events.filter((event) => isAboutProcess(event.kind)).reverse()) {
+    if (kind !== KIND.end) {
+      startsMs.set(observer, atMs)
+      continue
+    }
+    const [toMs, isOpen] = [startsMs.get(observer) ?? endMs, !startsMs.has(observer)]
+    const how = endings[--ended] ?? 'ended'
+    const lasts = toMs > atMs || isOpen
+    const label = lasts || how === 'restarted' ? how : `${how} and restarted`
+    const leaveMs = leaveStarts.get(`${observer} ${atMs} ${how}`)
+    bands.push({ ...point(lasts ? 'down' : 'point', 'end', label, atMs, [observer]), toMs, isOpen, leaveMs })
+  }
+  return bands.reverse()
 }
 
 /** Members by name where that is short. Backends always are, since the outcome of a split depends on who reaches them. */
 function sideText(names: readonly string[], backends: readonly string[]): string {
   const members = names.filter((name) => !backends.includes(name))
-  const text = hostsText(members, 2)
+  const text = shortHostsText(members)
   const named = text.length <= MOST_SIDE ? text : members.length === 1 ? fitted(text) : `${members.length} members`
   return [named, enumerated(names.filter((name) => backends.includes(name)).map(fitted))]
     .filter((part) => part !== '')
@@ -207,25 +243,18 @@ function brief(words: string): string {
 
 /** What happens to many hosts at once is one band. */
 function joined(bands: readonly Band[], hosts: readonly RecordedHost[]): readonly Band[] {
-  const groups = new Map<string, Band[]>()
-  for (const band of bands) {
-    const key = `${band.kind} ${band.fromMs} ${band.toMs} ${band.isOpen} ${band.label}`
-    groups.set(key, [...(groups.get(key) ?? []), band])
-  }
-  return [...groups.values()]
-    .flatMap((same) => {
-      const [first] = same
-      if (first === undefined) return []
-      const all = [...new Set(same.flatMap((band) => band.hosts))]
-      const tooltip = first.tooltip && same.map((band) => band.tooltip).join('\n')
-      return [
-        {
-          ...first,
-          tooltip,
-          hosts: all,
-          label: `${hostsText(all.map((host) => hosts[host]?.name ?? ''))} ${first.label}`.trim(),
-        },
-      ]
-    })
-    .toSorted((one, other) => one.fromMs - other.fromMs || other.toMs - one.toMs)
+  const groups = Map.groupBy(bands, ({ kind, fromMs, toMs, isOpen, label, leave, leaveMs }) =>
+    JSON.stringify([kind, fromMs, toMs, isOpen, label, leave, leaveMs]),
+  )
+  return Array.from(groups.values(), (same): Band => {
+    const first = same[0] as Band
+    const all = [...new Set(same.flatMap((band) => band.hosts))]
+    return {
+      ...first,
+      tooltip: first.tooltip && same.map((band) => band.tooltip).join('\n'),
+      hosts: all,
+      named: [...new Set(same.flatMap((band) => band.named))],
+      label: `${hostsText(all.map((host) => hosts[host]?.name ?? ''))} ${first.label}`.trim(),
+    }
+  }).sort((one, other) => one.fromMs - other.fromMs || other.toMs - one.toMs)
 }

@@ -8,7 +8,7 @@ import type { History } from './history.ts'
 import { type Picture, pictureOf } from './picture.ts'
 import { BRIEFLY, sampled, type Seen } from './samples.ts'
 import type { Stretch } from './time-scale.ts'
-import { hostsText } from './words.ts'
+import { shortHostsText } from './words.ts'
 
 const [BY_ALL, BY_SOME, BY_NONE, SUSPECTED, INDIRECT, LEAVING, NOBODY] = ['█', '▄', '·', '?', '▒', '░', ' ']
 const LEGEND = `${BY_ALL} listed by all others  ${BY_SOME} by some  ${BY_NONE} by none  ${SUSPECTED} suspected by some`
@@ -25,7 +25,7 @@ const MOST_LABEL = 16
 
 /** At most `width` characters a line. Of many members, those whose lines are the same share one. Throws `SIMULATION_STATE` if nothing has run yet. */
 export function runChart(history: History, width: number): readonly string[] {
-  if (history.hosts.length === 0) throw new SimulationError('SIMULATION_STATE', 'there is nothing to draw yet: the members start with the first run')
+  if (!history.hasBegun) throw new SimulationError('SIMULATION_STATE', 'there is nothing to draw yet: the members start with the first run')
   const picture = pictureOf(history)
   const { hosts } = picture
   const members = new Map<string, { readonly line: string; readonly names: string[] }>()
@@ -34,9 +34,7 @@ export function runChart(history: History, width: number): readonly string[] {
   all.forEach((seen, host) => {
     const line = picture.memberless.includes(host) ? '(no member)' : lineOf(seen)
     const key = hosts.length > FEW ? line : String(host)
-    const names = members.get(key)?.names ?? []
-    names.push(hosts[host]?.name ?? '')
-    members.set(key, { line, names })
+    members.getOrInsertComputed(key, () => ({ line, names: [] })).names.push(hosts[host]?.name ?? '')
   })
   const rows = [...members.values()].map(({ line, names }) => `${label(names)} ${line}`.trimEnd())
   const bands = picture.bands.filter(({ kind }, index) => index < MOST_BANDS || kind === 'quiet' || kind === 'failure')
@@ -69,7 +67,7 @@ function lineOf({ alive, suspect, indirect, leaving, briefly }: Seen): string {
 }
 
 function label(names: readonly string[]): string {
-  const text = hostsText(names, 2)
+  const text = shortHostsText(names)
   const fitting = text.length <= MOST_LABEL ? text : names.length > 1 ? `${names.length} members` : `${text.slice(0, MOST_LABEL - 1)}…`
   return fitting.padEnd(MOST_LABEL)
 }

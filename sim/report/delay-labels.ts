@@ -1,6 +1,6 @@
 /** Writes into a member's row how long its observers took to notice that it was lost, and to remove it. */
-import type { RowReaction } from './findings.ts'
 import type { Picture } from './picture.ts'
+import type { RowReaction } from './removals.ts'
 import type { Row } from './rows.ts'
 import { short, text, textWidth, timed } from './svg.ts'
 import { durationText } from './words.ts'
@@ -31,10 +31,12 @@ export function delayLabels(picture: Picture, rows: readonly Row[], x: (ms: numb
   })
 }
 
-function labelsOf({ detections, hosts }: Picture, rows: readonly Row[]): readonly Label[] {
+function labelsOf({ detections, hosts, scale }: Picture, rows: readonly Row[]): readonly Label[] {
   const rowOf = new Map(rows.map((row) => [`${row.panel} ${row.members.join()}`, row]))
   const middleOf = ({ y, height }: Row): number => y + (height - 1) / 2
-  return detections.flatMap(({ fromMs, rows: reactions }) => {
+  // The delays count from the fault's start, and would seem to belong to another if that were out of view.
+  const inView = detections.filter(({ fromMs }) => scale.shows(fromMs))
+  return inView.flatMap(({ fromMs, rows: reactions }) => {
     const since = (ms: number): string => durationText(ms - fromMs)
     const own = (reaction: RowReaction, row: Row): readonly Label[] => {
       const { first, goneMs, untilMs } = reaction

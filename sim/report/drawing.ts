@@ -11,7 +11,7 @@ import { logRows } from './log-rows.ts'
 import type { Picture } from './picture.ts'
 import { type Row, rowsOf } from './rows.ts'
 import { BRIEFLY, type Samples, type Seen } from './samples.ts'
-import { axisBreak, cutTo, headingWidth, labelBoxes, rowLabel, short, text, textWidth, timed } from './svg.ts'
+import { axisBreak, headingWidth, labelBoxes, rowLabel, short, text, textWidth, timed, wrapped } from './svg.ts'
 import { ratesOf } from './traffic.ts'
 import { durationText } from './words.ts'
 
@@ -33,6 +33,7 @@ export const STEPS = 840
 /** Rows that take more room than this push the axis off a laptop's screen, so they get a second one above. */
 const TALL = 400
 const LANE = 22
+const LABEL_LINE = 14
 /** More lanes would push the picture off the screen. */
 const MOST_LANES = 10
 
@@ -50,7 +51,7 @@ export function drawn(picture: Picture, samples: Samples, width: number, leastTo
   const { marks, height: lanesHeight } = lanesOf([...bands, ...healsOf(picture)].sort((one, other) => one.fromMs - other.fromMs), x, width)
   const top = Math.max(leastTop, lanesHeight)
   const hasUpperAxis = layout.height > TALL
-  const { rows, texts, height: seenTo } = rowsOf(picture, top + (hasUpperAxis ? 20 : 0))
+  const { rows, texts, height: seenTo } = rowsOf(picture, top + (hasUpperAxis ? 20 : 0), (width - left) / 1.15)
   const application = applicationLanes(picture, x, width, seenTo)
   const words = logRows(picture, x, width, application.height)
   const bottom = words.height
@@ -83,13 +84,13 @@ export function drawn(picture: Picture, samples: Samples, width: number, leastTo
   if (marksRemovals) out.push(`<path class="removed" d="${removals}"/>`)
 
   // What was done, and when: its words above its band, and a thin line through everything where it begins and ends.
-  for (const { band, y, textX, hidden } of marks) {
+  for (const { band, y, textX, lines, hidden } of marks) {
     const [x0, x1] = [x(band.fromMs), x(band.toMs)]
     const edges = [band.fromMs, ...(band.isOpen ? [] : [band.toMs])].filter((ms) => scale.shows(ms))
     const guides = band.kind === 'failure' ? [x1 - 1] : band.kind === 'heal' ? [] : [...new Set(edges.map(x))]
     if (guides.length > 0) out.push(`<path class="guide ${band.kind}" d="${guides.map((at) => `M${short(at)} ${y + LANE - 4}V${foot}`).join('')}"/>`)
     if (hidden) continue
-    const label = text(textX, y + 12, cutTo(band.label, width), band.kind === 'failure' ? 'label alarm' : 'label', undefined, band.tooltip ?? band.label)
+    const label = lines.map((line, index) => text(textX, y + 12 - LABEL_LINE * (lines.length - 1 - index), line, band.kind === 'failure' ? 'label alarm' : 'label', undefined, band.tooltip ?? band.label)).join('')
     out.push(timed(band.kind === 'heal' ? band.toMs : band.fromMs, label))
     out.push(band.toMs > band.fromMs ? `<path class="band ${band.kind}" d="M${short(x0)} ${y + LANE - 4}H${short(Math.max(x1, x0 + 4))}"/>`
       : `<circle class="${band.kind}" cx="${short(Math.min(x0, width - 3))}" cy="${y + LANE - 4}" r="3"/>`)
@@ -105,7 +106,7 @@ export function drawn(picture: Picture, samples: Samples, width: number, leastTo
       out.push(`<path class="truth ${kind}" d="M${short(x(fromMs))} ${short(y + (height - 1) / 2)}H${short(x(toMs))}"/>`)
     }
   }
-  out.push(...texts.map(({ y, words, kind }) => (kind === 'head' ? text(left, y, cutTo(words, (width - left) / 1.15), 'head', undefined, words) : rowLabel(left - 7, y, words, kind))))
+  out.push(...texts.map(({ y, words, kind, whole }) => (kind === 'head' ? text(left, y, words, 'head', undefined, whole) : rowLabel(left - 7, y, words, kind))))
   out.push(...delayLabels(picture, rows, x))
   const lower = [hasUpperAxis ? axis(scale, across, width, top - 6) : '', application.svg, words.svg, axis(scale, across, width, bottom + 2)]
   const cuts = scale.stretches.filter(({ isCut }) => isCut)
@@ -138,7 +139,7 @@ export function drawn(picture: Picture, samples: Samples, width: number, leastTo
   return { svg: out.join(''), width, height: foot + 4, left, top, rows, marksRemovals }
 }
 
-type Bar = Omit<Band, 'kind' | 'what' | 'hosts'> & { readonly kind: Band['kind'] | 'heal' }
+type Bar = Pick<Band, 'fromMs' | 'toMs' | 'isOpen' | 'label' | 'tooltip'> & { readonly kind: Band['kind'] | 'heal' }
 
 /** The time from each heal until the lists agreed. */
 function healsOf({ recoveries, scale }: Picture): readonly Bar[] {
@@ -150,6 +151,7 @@ interface Mark {
   readonly band: Bar
   readonly y: number
   readonly textX: number
+  readonly lines: readonly string[]
   readonly hidden: boolean
 }
 
@@ -161,11 +163,14 @@ function lanesOf(bands: readonly Bar[], x: (ms: number) => number, width: number
     // The failure's label is bold, and must end before its line at the right edge.
     const wide = band.kind === 'failure' ? headingWidth(band.label) : textWidth(band.label)
     const textX = Math.max(0, Math.min(x(band.fromMs), width - wide))
-    const free = lanes.findIndex((end) => end <= textX)
-    const lane = free === -1 ? lanes.length : free
+    // A label that is wider than the drawing also takes the lane above its own.
+    const lines = wrapped(band.label, width, 2)
+    const free = lanes.findIndex((_, first) => lines.every((_line, more) => (lanes[first + more] ?? 0) <= textX))
+    const first = free === -1 ? lanes.length : free
+    const lane = first + lines.length - 1
     const hidden = lane >= MOST_LANES && band.kind !== 'quiet' && band.kind !== 'failure'
-    if (!hidden) lanes[lane] = Math.max(x(band.toMs), textX + wide) + 10
-    return { band, y: (hidden ? MOST_LANES : lane) * LANE, textX, hidden }
+    for (let taken = first; !hidden && taken <= lane; taken++) lanes[taken] = Math.max(x(band.toMs), textX + wide) + 10
+    return { band, y: (hidden ? MOST_LANES : lane) * LANE, textX, lines, hidden }
   })
   return { marks, height: lanes.length * LANE + (marks.some(({ hidden }) => hidden) ? 18 : 0) + 10 }
 }

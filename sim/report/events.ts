@@ -65,10 +65,15 @@ export function isRemoval(kind: number): boolean {
 
 /** How many of these items, which are in the order of their times, have happened by then. */
 export function countUntil(items: readonly { readonly atMs: number }[], ms: number): number {
+  return countBy(items, ({ atMs }) => atMs, ms)
+}
+
+/** The same for items that have their times under another name. */
+export function countBy<Item>(items: readonly Item[], timeOf: (item: Item) => number, ms: number): number {
   let [low, high] = [0, items.length]
   while (low < high) {
     const middle = (low + high) >>> 1
-    if ((items[middle]?.atMs ?? Infinity) <= ms) low = middle + 1
+    if (timeOf(items[middle] as Item) <= ms) low = middle + 1
     else high = middle
   }
   return low

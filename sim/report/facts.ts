@@ -24,9 +24,7 @@ export function factsOf(
   /** By time. */
   const changes = new Map<number, (() => void)[]>([[0, []]])
   const at = (ms: number, change: () => void): void => {
-    if (ms > endMs) return
-    if (!changes.has(ms)) changes.set(ms, [])
-    changes.get(ms)?.push(change)
+    if (ms <= endMs) changes.getOrInsertComputed(ms, () => []).push(change)
   }
   let hasBarriers = false
   for (const step of steps.filter(changesBarriers)) {
@@ -47,7 +45,7 @@ export function factsOf(
   }
 
   const hostsIn = (open: ReadonlySet<StepPeriod>): readonly number[] =>
-    numbered([...new Set([...open].flatMap(({ step }) => ('host' in step ? [step.host] : [])))])
+    numbered([...new Set(open.values().flatMap(({ step }) => ('host' in step ? [step.host] : [])))])
   const whole = hosts.map(() => 0)
   const facts: Fact[] = []
   for (const [fromMs, due] of [...changes].sort(([one], [other]) => one - other)) {

@@ -6,7 +6,7 @@ import type { History, Request } from './history.ts'
 import { otherFields, stackIn } from './log-line.ts'
 import { type LogLine, MAX_LOG_BYTES, parseLogLine } from './log.ts'
 import { escaped, escapedContent } from './svg.ts'
-import { isFailedRequest } from './words.ts'
+import { isFailedRequest, timeColumn } from './words.ts'
 
 /** A longer message is shown whole on demand. */
 const ROW_CHARACTERS = 600
@@ -33,10 +33,6 @@ export function logHtml({ log, requests, droppedRequests, hosts, nowMs }: Histor
     ...lines.map((line) => ({ ...line, html: rowHtml(line, nameOf(line.host)) })),
   ].sort((one, other) => one.atMs - other.atMs)
   return filteredListHtml({ id: 'log', label: 'Log lines', summaryHtml, rows, hasSeverities: true }, hosts)
-}
-
-function timeColumn(ms: number): string {
-  return `${(ms / 1000).toFixed(3).padStart(8)} s`
 }
 
 /** It stands at the time at which it was sent. */

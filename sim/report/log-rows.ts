@@ -2,7 +2,7 @@
 import type { Said } from './history.ts'
 import type { Severity } from './log-line.ts'
 import type { Picture } from './picture.ts'
-import { cutTo, headingWidth, rowLabel, short, text, textWidth, timed } from './svg.ts'
+import { cutTo, rowLabel, sectionHeading, short, text, textWidth, timed } from './svg.ts'
 import { durationText, hostsText, isFailedRequest } from './words.ts'
 
 /** More would push the rest off the screen.  */
@@ -33,10 +33,7 @@ export function logRows(
   const isSaid = said.length + losses.length > 0
   const head = `${isSaid ? 'Logs and warnings' : 'Requests of the services'}${speakers.length === all.length ? '' : ` (${hostCount(speakers)} of ${hostCount(all)} hosts)`}`
   const about = width < 600 && isSaid ? 'below: requests' : `${isSaid ? 'below: requests, ' : ''}orange if they failed`
-  const out = [
-    text(x(0), top + 21, head, 'head'),
-    requests.length > 0 ? text(x(0) + headingWidth(head), top + 21, about, 'soft') : '',
-  ]
+  const out = [sectionHeading(x(0), top + 21, width, head, requests.length > 0 ? about : '')]
   let y = top + 30
   for (const speaker of speakers) {
     const lines = spoken(
@@ -76,7 +73,7 @@ export function logRows(
       )
     }
     // Requests alone are on the line of the name.
-    y += LINE * Math.max(0.5, ...lines.map(({ line }) => line + 1))
+    y += LINE * lines.reduce((most, { line }) => Math.max(most, line + 1), speaker.requests.length > 0 ? 0.5 : 1)
     for (const isFailed of [false, true]) {
       const places = new Set(
         shown(speaker.requests)
@@ -105,24 +102,17 @@ interface Speaker {
 }
 
 function speakersOf({ said, losses, requests }: Picture): readonly Speaker[] {
-  const hosts = [...new Set([...said, ...losses, ...requests].map(({ host }) => host))].sort(
-    (one, other) => one - other,
-  )
-  const groups = new Map<string | number, number[]>()
-  for (const host of hosts) {
-    const isOwn = (line: Said): boolean => line.host === host
-    const mayShare = hosts.length > MOST_SPEAKERS && !losses.some(isOwn) && !requests.some(isOwn)
-    const key = mayShare
-      ? said
-          .filter(isOwn)
-          .map(({ words }) => words)
-          .join('\n')
-      : host
-    groups.set(key, [...(groups.get(key) ?? []), host])
-  }
+  const byHost = (lines: readonly Said[]): ReadonlyMap<number, Said[]> => Map.groupBy(lines, ({ host }) => host)
+  const [saidBy, lossesBy, requestsBy] = [byHost(said), byHost(losses), byHost(requests)]
+  const hosts = [...new Set(saidBy.keys()).union(lossesBy).union(requestsBy)].sort((one, other) => one - other)
+  const groups = Map.groupBy(hosts, (host) => {
+    const mayShare = hosts.length > MOST_SPEAKERS && !lossesBy.has(host) && !requestsBy.has(host)
+    return mayShare ? (saidBy.get(host) ?? []).map(({ words }) => words).join('\n') : host
+  })
   return [...groups.values()].map((group) => {
-    const of = (lines: readonly Said[]): readonly Said[] => lines.filter(({ host }) => group.includes(host))
-    return { hosts: group, said: of(said), losses: of(losses), requests: of(requests) }
+    const of = (lines: ReadonlyMap<number, Said[]>): readonly Said[] =>
+      group.flatMap((host) => lines.get(host) ?? []).sort((one, other) => one.atMs - other.atMs)
+    return { hosts: group, said: of(saidBy), losses: of(lossesBy), requests: of(requestsBy) }
   })
 }
 

@@ -44,8 +44,7 @@ export class Log {
 
   add(line: LogLine, severity: Severity): void {
     const key = `${line.host} ${severity}`
-    const share: Share = this.#shares.get(key) ?? { lines: new Queue(), bytes: 0 }
-    this.#shares.set(key, share)
+    const share: Share = this.#shares.getOrInsertComputed(key, () => ({ lines: new Queue(), bytes: 0 }))
     const bytes = Math.max(MIN_LINE_BYTES, Buffer.byteLength(line.text))
     share.lines.push({ line: { ...line, text: detached(line.text) }, sequence: this.#count++, bytes })
     share.bytes += bytes

@@ -31,13 +31,14 @@ export function openingOf({ failure }: History, picture: Picture, samples: Sampl
   const firstMs = faults[0]?.fromMs
   if (firstMs === undefined) return { ...whole, atMs: endMs }
   const lastMs = latest(faults.map(({ fromMs, toMs, isOpen }) => (isOpen ? fromMs : toMs)))
+  const lastStartMs = latest(faults.map(({ fromMs }) => fromMs))
   const limitMs = lastMs + Math.max(AFTERMATH_MS, lastMs - firstMs)
-  const atMs = LATE_FAILURES.has(failure.code)
-    ? latest([lastMs, ...troubleOf(picture).filter((ms) => ms <= limitMs)])
-    : endMs
-  const marginMs = Math.max(LEAST_MARGIN_MS, (atMs - firstMs) / 5)
+  const isLate = LATE_FAILURES.has(failure.code)
+  const untilMs = isLate ? latest([lastMs, ...troubleOf(picture).filter((ms) => ms <= limitMs)]) : endMs
+  const atMs = isLate ? (firstErrorMs(picture, firstMs, untilMs) ?? lastStartMs) : endMs
+  const marginMs = Math.max(LEAST_MARGIN_MS, (untilMs - firstMs) / 5)
   // Labels need room after their marks.
-  const [fromMs, toMs] = [Math.max(0, firstMs - marginMs), Math.min(endMs, atMs + 2 * marginMs)]
+  const [fromMs, toMs] = [Math.max(0, firstMs - marginMs), Math.min(endMs, untilMs + 2 * marginMs)]
   return scale.at(toMs) - scale.at(fromMs) > MOST_SHARE ? { ...whole, atMs } : { fromMs, toMs, atMs }
 }
 
@@ -51,6 +52,20 @@ function troubleOf({ events, said, losses, marks, terms, requests }: Picture): r
     ...requests.filter(({ words }) => isFailedRequest(words)).map(({ atMs, toMs = atMs }) => toMs),
     ...terms.map(({ fromMs, end }) => end?.atMs ?? fromMs),
   ]
+}
+
+/** When a request or a call first failed in this period, or a service logged an error. */
+function firstErrorMs({ said, marks, requests }: Picture, fromMs: number, untilMs: number): number | undefined {
+  const failed = [
+    ...marks.filter(({ kind }) => kind === 'failed-call' || kind === 'request'),
+    ...requests.filter(({ words }) => isFailedRequest(words)),
+  ]
+  return [
+    ...failed.map(({ atMs, toMs = atMs }) => toMs),
+    ...said.filter(({ severity }) => severity === 'error').map(({ atMs }) => atMs),
+  ]
+    .sort((one, other) => one - other)
+    .find((ms) => ms >= fromMs && ms <= untilMs)
 }
 
 function latest(times: readonly number[]): number {

@@ -62,10 +62,9 @@ function splitsOf(facts: readonly Fact[], endMs: number): readonly Split[] {
   const splits = new Map<string, Split>()
   facts.forEach(({ fromMs, sides }, index) => {
     const toMs = facts[index + 1]?.fromMs ?? endMs
-    const split = splits.get(sides.join()) ?? { sides, periods: [], totalMs: 0 }
+    const split = splits.getOrInsertComputed(sides.join(), () => ({ sides, periods: [], totalMs: 0 }))
     split.periods.push({ fromMs, toMs })
     split.totalMs += toMs - fromMs
-    splits.set(sides.join(), split)
   })
   return [...splits.values()].sort((one, other) => other.totalMs - one.totalMs)
 }

@@ -1,5 +1,6 @@
 /** The section of a report that lists the backends' commands and queries, apart from the services' own output. */
 import { queryLines } from '../kernel/query-excerpt.ts'
+import { timedInSeconds } from './failure-html.ts'
 import { filteredListHtml } from './filtered-list.ts'
 import type { History } from './history.ts'
 import { escapedContent } from './svg.ts'
@@ -14,7 +15,7 @@ export function queriesHtml({ queries, hosts }: History): string {
   const rows = queryLines(kept, faults).map(({ atMs, client, text }) => {
     const host = numbers.get(client)
     const attribute = client === undefined ? 'class="warning"' : `data-host="${host ?? ''}"`
-    return { host, html: `<p data-ms="${atMs}" ${attribute}>${escapedContent(text)}</p>` }
+    return { host, html: `<p data-ms="${atMs}" ${attribute}>${escapedContent(timedInSeconds(text))}</p>` }
   })
   return filteredListHtml(
     { id: 'queries', label: LABEL, summaryHtml: `${LABEL}: ${extent}`, rows, hasSeverities: false },

@@ -1,8 +1,8 @@
 /** Lays out the rows of a drawing: which members each has, and where it is. */
 import { isAboutProcess, KIND } from './events.ts'
 import type { Picture } from './picture.ts'
-import { textWidth } from './svg.ts'
-import { hostsText } from './words.ts'
+import { textWidth, wrapped } from './svg.ts'
+import { hostsText, shortHostsText } from './words.ts'
 
 /** A row of the drawing, for whoever points at it. */
 export interface Row {
@@ -16,6 +16,8 @@ export interface Row {
 /** The room for rows. Members share it, as far as each is still seen. */
 const ROOM = 560
 const NAMED_HEIGHT = 12
+const HEADING_LINE = 15
+const MOST_HEADING_LINES = 3
 /** Room for `m100 to m199`. A group with a longer name is counted instead. */
 const GROUP_LABEL_WIDTH = 84
 
@@ -23,6 +25,8 @@ interface Label {
   readonly y: number
   readonly words: string
   readonly kind: 'head' | 'name' | 'soft'
+  /** All of a heading that has several lines. */
+  readonly whole?: string
 }
 
 /**
@@ -32,6 +36,7 @@ interface Label {
 export function rowsOf(
   { hosts, bands, events, panels, headings, memberless, memberCount, backends }: Picture,
   top: number,
+  headingRoom: number = Infinity,
 ): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
   if (memberCount === 0) return { rows: [], texts: [], height: top }
   const special = new Set(bands.flatMap((band) => band.hosts))
@@ -68,14 +73,18 @@ export function rowsOf(
     if (words !== undefined) texts.push({ y: y + height / 2 + 3.5, words, kind: members.length > 1 ? 'soft' : 'name' })
     y += height
   }
+  const addHeading = (whole: string, baseline: number): void => {
+    const lines = wrapped(whole, headingRoom, MOST_HEADING_LINES)
+    texts.push(
+      ...lines.map((words, line) => ({ y: y + baseline + line * HEADING_LINE, words, whole, kind: 'head' as const })),
+    )
+    y += 20 + (lines.length - 1) * HEADING_LINE
+  }
   const nameOf = (host: number | undefined): string => hosts[host ?? 0]?.name ?? ''
   for (const { panel, index, side, own, calm, rest } of blocks) {
-    if (index === 0) {
-      texts.push({ y: y + 13, words: headings[panel] ?? '', kind: 'head' })
-      y += 20
-    }
+    if (index === 0) addHeading(headings[panel] ?? '', 13)
     const groupText = (members: readonly number[]): string => {
-      const names = hostsText(members.map(nameOf), 2)
+      const names = shortHostsText(members.map(nameOf))
       return textWidth(names) <= GROUP_LABEL_WIDTH
         ? names
         : `${members.length} ${members.length === side.length ? 'members' : 'others'}`
@@ -98,9 +107,6 @@ export function rowsOf(
     y += index === panels.length - 1 ? 16 : isSelf ? 0 : 5
   }
   const unexpected = memberless.filter((host) => !backends.includes(host))
-  if (unexpected.length > 0) {
-    texts.push({ y: y + 8, words: `No member on ${hostsText(unexpected.map(nameOf), 4)}`, kind: 'head' })
-    y += 20
-  }
+  if (unexpected.length > 0) addHeading(`No member on ${hostsText(unexpected.map(nameOf), 4)}`, 8)
   return { rows, texts, height: y - 6 }
 }

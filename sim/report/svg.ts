@@ -17,6 +17,17 @@ export function cutTo(words: string, room: number): string {
   return `${kept}…`
 }
 
+/** Breaks a label at spaces into at most `most` lines. What does not fit even so is cut. */
+export function wrapped(words: string, room: number, most: number): readonly string[] {
+  const lines: string[] = []
+  for (const word of words.split(' ')) {
+    const last = lines.at(-1)
+    if (last === undefined || (lines.length < most && textWidth(`${last} ${word}`) > room)) lines.push(word)
+    else lines[lines.length - 1] = `${last} ${word}`
+  }
+  return lines.map((line) => cutTo(line, room))
+}
+
 /** `whole` becomes a tooltip if it differs from `words`. */
 export function text(
   x: number,
@@ -28,6 +39,16 @@ export function text(
 ): string {
   const label = `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
   return whole === words ? label : `<g><title>${escaped(whole)}</title>${label}</g>`
+}
+
+/** Begins at `x`, or further left if it needs the room. Its key follows it if that fits. */
+export function sectionHeading(x: number, y: number, width: number, title: string, key: string): string {
+  const wide = headingWidth(title)
+  const from = Math.max(0, Math.min(x, width - wide))
+  const fits = key !== '' && from + wide + 0.85 * textWidth(key) <= width
+  return (
+    text(from, y, cutTo(title, width / 1.1), 'head', undefined, title) + (fits ? text(from + wide, y, key, 'soft') : '')
+  )
 }
 
 /** A click on it goes to that time. */

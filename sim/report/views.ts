@@ -1,5 +1,5 @@
 /** Who sees whom, at a moment that moves through the events of a run. */
-import { type Event, FLAGS, isAboutFlag, isAboutProcess, isRemoval, KIND } from './events.ts'
+import { countBy, type Event, FLAGS, isAboutFlag, isAboutProcess, isRemoval, KIND } from './events.ts'
 import type { RecordedHost } from './history.ts'
 
 /** What is true for a while, whatever the members believe. */
@@ -21,7 +21,7 @@ export interface Run {
 export const SEEN = { absent: 0, alive: 1, suspect: 2 } as const
 
 export function factAt(facts: readonly Fact[], ms: number): Fact {
-  return facts.findLast(({ fromMs }) => fromMs <= ms) ?? (facts[0] as Fact)
+  return facts[Math.max(0, countBy(facts, ({ fromMs }) => fromMs, ms) - 1)] as Fact
 }
 
 export class Views {
@@ -36,16 +36,19 @@ export class Views {
   readonly #run: Run
   /** The members that have announced their end, while their processes still run. */
   readonly #departed = new Set<number>()
+  /** By observer, then by subject: 1 if the instance that it last listed has ended. */
+  readonly #outlived: Uint8Array
   #fact = 0
   #nowMs = -Infinity
-  /** Counted on demand, and then kept up to date until a process or a fact changes. */
-  #tally: { wrong: number; readonly all: number } | undefined
+  /** Counted on demand, and then kept up to date until the sides change. */
+  #tally: { wrong: number; all: number } | undefined
 
   constructor(run: Run) {
     const size = run.hosts.length
     this.#run = run
     this.seen = new Uint8Array(size * size)
     this.flags = new Uint8Array(size * size)
+    this.#outlived = new Uint8Array(size * size)
     this.up = new Uint8Array(size)
   }
 
@@ -63,13 +66,23 @@ export class Views {
   moveTo(ms: number): void {
     const { events, facts } = this.#run
     if (ms < this.#nowMs) {
-      for (const table of [this.seen, this.flags, this.up]) table.fill(0)
+      for (const table of [this.seen, this.flags, this.up, this.#outlived]) table.fill(0)
       this.#departed.clear()
       ;[this.next, this.#fact, this.#tally] = [0, 0, undefined]
     }
     this.#nowMs = ms
-    for (; this.#fact + 1 < facts.length && (facts[this.#fact + 1] as Fact).fromMs <= ms; this.#fact++) this.#tally = undefined
-    for (let event = events[this.next]; event !== undefined && event.atMs <= ms; event = events[++this.next]) this.#apply(event)
+    while ((facts[this.#fact + 1]?.fromMs ?? NaN) <= ms) this.#nextFact()
+    while ((events[this.next]?.atMs ?? NaN) <= ms) this.step()
+  }
+
+  /** Takes in the next event alone. */
+  step(): void {
+    this.#apply(this.#run.events[this.next++] as Event)
+  }
+
+  /** Whether the instance that the observer has last listed is the one that runs. */
+  listsRunning(observer: number, subject: number): boolean {
+    return this.up[subject] === 1 && this.#outlived[observer * this.up.length + subject] === 0
   }
 
   stateOf(observer: number, subject: number): number {
@@ -82,13 +95,13 @@ export class Views {
     return this.seen[pair] === SEEN.alive && ((this.flags[pair] as number) & bit) !== 0
   }
 
-  /** Whether the view matches the facts; undefined for the views of and about a member that is stalled or has just left, and about a host that never has one. */
+  /** Whether the view matches the facts; undefined for the views of and about a stalled member, of one that has left, and about a host that never has one. */
   isRight(observer: number, subject: number): boolean | undefined {
     const { sides, still } = this.fact
     const [from, to] = [this.#run.hosts[observer], this.#run.hosts[subject]]
     if (observer === subject || this.up[observer] === 0 || to?.cluster === '' || still.includes(observer) || still.includes(subject)) return undefined
-    if (this.#departed.has(observer) || this.#departed.has(subject)) return undefined
-    const isThere = this.up[subject] === 1 && sides[observer] === sides[subject] && from?.cluster === to?.cluster && to?.observes === false
+    if (this.#departed.has(observer)) return undefined
+    const isThere = this.up[subject] === 1 && !this.#departed.has(subject) && sides[observer] === sides[subject] && from?.cluster === to?.cluster && to?.observes === false
     return this.stateOf(observer, subject) === (isThere ? SEEN.alive : SEEN.absent)
   }
 
@@ -109,17 +122,48 @@ export class Views {
     return all === 0 ? 1 : (all - wrong) / all
   }
 
+  #nextFact(): void {
+    const [before, after] = [this.fact, this.#run.facts[this.#fact + 1] as Fact]
+    if (before.sides.some((side, host) => side !== after.sides[host])) this.#tally = undefined
+    const changed = new Set(before.still).symmetricDifference(new Set(after.still))
+    this.#recount(changed, () => this.#fact++)
+  }
+
+  /** Makes a change that affects only the views of and about these hosts. */
+  #recount(hosts: ReadonlySet<number>, change: () => unknown): void {
+    this.#count(hosts, -1)
+    change()
+    this.#count(hosts, 1)
+  }
+
+  #count(hosts: ReadonlySet<number>, sign: 1 | -1): void {
+    const tally = this.#tally
+    if (tally === undefined) return
+    const count = (answer: boolean | undefined): void => {
+      if (answer !== undefined) tally.all += sign
+      if (answer === false) tally.wrong += sign
+    }
+    for (const host of hosts) {
+      for (let other = 0; other < this.up.length; other++) {
+        count(this.isRight(host, other))
+        if (!hosts.has(other)) count(this.isRight(other, host))
+      }
+    }
+  }
+
   #apply({ kind, observer, subject }: Event): void {
     const size = this.up.length
     const pair = observer * size + subject
-    const departures = this.#departed.size
-    if (kind === KIND.left && this.up[subject] === 1) this.#departed.add(subject)
-    else if (kind === KIND.join || isAboutProcess(kind)) this.#departed.delete(subject)
-    if (this.#departed.size !== departures) this.#tally = undefined
+    if (kind === KIND.left && this.listsRunning(observer, subject) && !this.#departed.has(subject))
+      this.#recount(new Set([subject]), () => this.#departed.add(subject))
+    if (kind === KIND.join) this.#outlived[pair] = 0
     if (isAboutProcess(kind)) {
-      this.up[observer] = kind === KIND.start ? 1 : 0
-      for (const table of [this.seen, this.flags]) table.fill(0, observer * size, (observer + 1) * size)
-      this.#tally = undefined
+      if (kind !== KIND.start) for (let at = subject; at < size * size; at += size) this.#outlived[at] = 1
+      this.#recount(new Set([subject]), () => {
+        this.#departed.delete(subject)
+        this.up[observer] = kind === KIND.start ? 1 : 0
+        for (const table of [this.seen, this.flags]) table.fill(0, observer * size, (observer + 1) * size)
+      })
     } else if (isAboutFlag(kind)) {
       for (const { bit, set, cleared } of Object.values(FLAGS)) {
         if (kind === set) this.flags[pair] = (this.flags[pair] as number) | bit

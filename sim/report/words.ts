@@ -16,6 +16,11 @@ export function hostsText(names: readonly string[], most = 3): string {
   return enumerated([...shown.map(({ text }) => text), `${rest} others`])
 }
 
+/** Three hosts are named, or else counted by the caller: `m1 and 2 others` is no shorter than their names. */
+export function shortHostsText(names: readonly string[]): string {
+  return hostsText(names, names.length === 3 ? 3 : 2)
+}
+
 /** Whether only the number at the end differs, and by one. */
 function follows(one: string, other: string): boolean {
   const [, stem, number] = /^(.*?)(\d+)$/.exec(one) ?? []
@@ -37,6 +42,11 @@ export function durationText(ms: number): string {
 /** A moment, as exact as the log gives it. */
 export function timeText(ms: number): string {
   return `${(ms / 1000).toFixed(3)}\u00a0s`
+}
+
+/** For the start of a line in a list. */
+export function timeColumn(ms: number): string {
+  return `${(ms / 1000).toFixed(3).padStart(8)} s`
 }
 
 export function isFailedRequest(words: string): boolean {

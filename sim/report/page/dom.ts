@@ -54,12 +54,13 @@ export interface Element extends Target {
   readonly style: Record<'left' | 'top' | 'width' | 'height' | 'transform', string> & {
     setProperty(name: string, value: string): void
   }
-  readonly dataset: { readonly [Name in 'ms' | 'host' | 'from' | 'to']?: string }
+  readonly dataset: { readonly [Name in 'ms' | 'host' | 'from' | 'to' | 'index']?: string }
   readonly classList: { toggle(name: string, isSet: boolean): void }
   readonly children: Iterable<Element>
   focus(options?: { readonly preventScroll: boolean }): void
   closest(selector: string): Element | null
   querySelector(selector: string): Element | null
+  querySelectorAll(selector: string): Iterable<Element>
   scrollIntoView(options: { readonly block: 'nearest' }): void
   setPointerCapture(id: number): void
   getBoundingClientRect(): Readonly<Record<'left' | 'top' | 'width' | 'height', number>>
@@ -69,7 +70,11 @@ export interface Element extends Target {
 }
 
 interface Browser extends Target {
-  readonly document: { readonly documentElement: Element; createElement(name: string): Element }
+  readonly document: {
+    readonly documentElement: Element
+    readonly activeElement: Element | null
+    createElement(name: string): Element
+  }
   readonly devicePixelRatio: number
   readonly innerWidth: number
   readonly innerHeight: number

@@ -129,6 +129,11 @@ function truthOf(moment: Moment, { observer, subject, kind, atMs }: Event, began
     ({ hosts, fromMs, toMs, isOpen }) => hosts.includes(subject) && fromMs <= atMs && (atMs < toMs || isOpen),
   )
   const down = own.find((band) => band.kind === 'down')
+  if (down?.leaveMs !== undefined) {
+    const { sides } = factAt(facts, down.leaveMs)
+    const split = sides[observer] === sides[subject] ? '' : ' The network was split between the two when it began.'
+    return `In fact, ${name} had begun to leave at ${timeText(down.leaveMs)}, and had ${down.what === 'left' ? 'ended' : down.what} at ${timeText(down.fromMs)}.${split}`
+  }
   if (down !== undefined) return `In fact, ${name} had ${down.what} at ${timeText(down.fromMs)}.`
   const stall = own.find((band) => band.kind === 'still')
   if (stall !== undefined) return `In fact, ${name} ran, but was ${stall.what} since ${timeText(stall.fromMs)}.`
@@ -139,12 +144,15 @@ function truthOf(moment: Moment, { observer, subject, kind, atMs }: Event, began
   )
   if (kind !== KIND.join && state?.kind === KIND.start && state.atMs > (listing?.atMs ?? atMs))
     return `In fact, ${name} had restarted at ${timeText(state.atMs)}.`
+  const leave = own.find((band) => band.kind === 'leave')
+  if (leave !== undefined && (kind === KIND.left || kind === KIND.leaving))
+    return `In fact, ${name} had begun to leave at ${timeText(leave.fromMs)}.`
   if (kind === KIND.left || kind === KIND.leaving) return `In fact, ${name} had announced its leave.`
   const { sides } = factAt(facts, atMs)
   if (sides[observer] !== sides[subject]) return `In fact, ${name} ran, but the network was split between the two.`
   // The record has no packets, so it cannot say that a member was reachable.
   const faults = bands.filter(
-    (band) => ['split', 'link', 'still'].includes(band.kind) && band.fromMs <= atMs && band.toMs >= beganMs,
+    (band) => ['split', 'link', 'still', 'leave'].includes(band.kind) && band.fromMs <= atMs && band.toMs >= beganMs,
   )
   const more = faults.length > 3 ? ` and ${faults.length - 3} more` : ''
   const labels = faults.slice(0, 3).map(({ label }) => label)

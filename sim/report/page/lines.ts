@@ -13,6 +13,11 @@ export function startLines(moment: Moment, id: string): void {
   startSelection(list, moment)
 }
 
+/** The excerpts in a failure's details, which have no filters. */
+export function startExcerpts(moment: Moment): void {
+  for (const list of root.querySelectorAll('#failure .lines')) startSelection(list, moment)
+}
+
 function startFilters(list: Element, id: string): void {
   const [host, text, count, all] = [find(`#${id}-host`), find(`#${id}-text`), find(`#${id}-count`), find(`#${id}-all`)]
   const problems = root.querySelector(`#${id}-problems`)

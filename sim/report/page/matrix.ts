@@ -4,7 +4,7 @@ import { fitted } from '../svg.ts'
 import { SEEN } from '../views.ts'
 import { browser, type Canvas, find, type Point, root, showTip } from './dom.ts'
 import type { Moment } from './moment.ts'
-import { cellText } from './statements.ts'
+import { cellText, matrixText } from './statements.ts'
 
 const FONT = '10px system-ui, sans-serif'
 const LINE_HEIGHT = 11
@@ -99,6 +99,7 @@ export class Matrix {
     canvas.fillStyle = colours.soft
     this.#drawNames(canvas, margin, labelWidth)
     this.#drawCells(canvas, colours)
+    element.setAttribute('aria-label', matrixText(this.#moment))
     find('#matrix-key').textContent =
       `Each row is one member's list.${this.#cell >= LEAST_DOTTED_CELL ? ' Dots mark wrong views.' : ''}`
     this.#drawTip()

@@ -3,7 +3,7 @@ import type { Event } from '../events.ts'
 import type { Said } from '../history.ts'
 import { timeText } from '../words.ts'
 import { Changes, verbOf } from './changes.ts'
-import { browser, create, type Element, find } from './dom.ts'
+import { browser, create, type Element, find, root } from './dom.ts'
 import { explain } from './explanation.ts'
 import type { Moment } from './moment.ts'
 import {
@@ -26,6 +26,7 @@ export function startSidePanel(moment: Moment): void {
   const line = ({ atMs, host, words, severity }: Said): Element =>
     create('p', `${timeText(atMs)} ${moment.nameOf(host)}: ${words}`, severity)
   moment.onChange(() => {
+    const restoreFocus = savedFocus()
     const heading = moment.picture.memberCount <= 1 ? 'What happened until' : 'Who sees whom at'
     find('aside h2').textContent = `${heading} ${timeText(moment.ms)}`
     const sentences = [accuracyText, faultsText, brokenLinksText, leavingText].map((textOf) => textOf(moment))
@@ -40,7 +41,16 @@ export function startSidePanel(moment: Moment): void {
     find('#said').replaceChildren(...latestLines(moment).map(line))
     find('#asked').replaceChildren(...latestRequests(moment).map(line))
     drawExplanation(moment)
+    restoreFocus()
   })
+}
+
+/** The panel's buttons are replaced at each change. The focus then goes to the same change if that is still listed, or else to the timeline. */
+function savedFocus(): () => void {
+  const active = browser.document.activeElement
+  if (active === null || active.closest('#changes, #why') === null) return () => {}
+  const index = active.dataset.index ?? root.querySelector('#changes [aria-pressed=true]')?.dataset.index
+  return () => (root.querySelector(`#changes [data-index="${index}"]`) ?? find('.plot')).focus({ preventScroll: true })
 }
 
 /** A click explains why the last of its observers followed. */
@@ -56,11 +66,9 @@ function changeButton(moment: Moment, indexes: readonly number[]): Element {
   const isChosen = indexes.includes(moment.choice?.index ?? -1)
   button.setAttribute('aria-pressed', String(isChosen))
   button.setAttribute('data-index', String(index))
-  button.addEventListener('click', () => {
-    moment.hold(moment.ms, isChosen ? undefined : { index, y: button.getBoundingClientRect().top })
-    // The buttons are new ones.
-    find(`#changes [data-index="${index}"]`).focus()
-  })
+  button.addEventListener('click', () =>
+    moment.hold(moment.ms, isChosen ? undefined : { index, y: button.getBoundingClientRect().top }),
+  )
   return button
 }
 

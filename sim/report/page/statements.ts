@@ -1,6 +1,7 @@
 /** What the page says about the moment that it shows. */
 import { countUntil, FLAG_NAMES, FLAGS } from '../events.ts'
 import type { Said } from '../history.ts'
+import type { Picture } from '../picture.ts'
 import type { Row } from '../rows.ts'
 import { SEEN } from '../views.ts'
 import { timeText } from '../words.ts'
@@ -8,6 +9,7 @@ import type { Moment } from './moment.ts'
 
 const MOST_FAULTS = 5
 const MOST_LINKS = 4
+const MOST_LISTS = 6
 const MOST_LEASES = 6
 const MOST_LINES = 4
 const MARKS_OF_A_KIND = 2
@@ -24,9 +26,37 @@ export function accuracyText({ picture, views }: Moment): string {
 
 export function faultsText({ picture, ms }: Moment): string {
   const active = picture.bands.filter(({ fromMs, toMs, isOpen }) => fromMs <= ms && (ms < toMs || isOpen))
-  if (active.length === 0) return 'No fault is active.'
+  if (active.length === 0) return calmText(picture, ms)
   const labels = active.slice(0, MOST_FAULTS).map(({ label }) => label)
   return `Now: ${labels.join('; ')}${active.length > MOST_FAULTS ? ` and ${active.length - MOST_FAULTS} more` : ''}.`
+}
+
+/** Beside a failure, the fault that may have caused it says more than that none is active. */
+function calmText({ bands }: Picture, ms: number): string {
+  if (!bands.some(({ kind }) => kind === 'failure')) return 'No fault is active.'
+  const past = bands.filter(({ cause, toMs }) => cause !== 'remark' && cause !== 'add' && toMs <= ms)
+  const last = past.sort((one, other) => one.toMs - other.toMs).at(-1)
+  if (last === undefined) return 'There has been no fault so far.'
+  const when = last.toMs > last.fromMs ? `from ${timeText(last.fromMs)} to` : 'at'
+  return `The last fault was ${when} ${timeText(last.toMs)}: ${last.label}.`
+}
+
+/** The matrix in words. Members with the same list are named together. */
+export function matrixText(moment: Moment): string {
+  const { views, picture, ms } = moment
+  const hosts = [...picture.hosts.keys()]
+  const seenBy = (observer: number, state: number): readonly number[] =>
+    hosts.filter((subject) => (subject === observer ? SEEN.alive : views.stateOf(observer, subject)) === state)
+  const groups = Map.groupBy(
+    hosts.filter((host) => views.up[host] === 1),
+    (observer) => `${seenBy(observer, SEEN.alive).join()} ${seenBy(observer, SEEN.suspect).join()}`,
+  )
+  const lists = [...groups.values()].slice(0, MOST_LISTS).map((observers) => {
+    const [alive, suspect] = [SEEN.alive, SEEN.suspect].map((state) => moment.namesOf(seenBy(observers[0] ?? 0, state)))
+    return `Seen by ${moment.namesOf(observers)}: ${alive} alive${suspect === '' ? '' : `; ${suspect} suspected`}.`
+  })
+  const more = groups.size > lists.length ? ` Other lists: ${groups.size - lists.length}.` : ''
+  return `Member lists at ${timeText(ms)}. ${lists.join(' ') || 'No member runs.'}${more}`
 }
 
 /** Those that miss the same peers are named together. */

@@ -167,8 +167,8 @@ export class Timeline {
     const index = row === undefined ? -1 : this.#changeAt(row, ms, fromMs, toMs)
     const changeMs = moment.picture.events[index]?.atMs
     if (changeMs !== undefined) moment.hold(changeMs >= fromMs ? changeMs : ms, { index, y: point.clientY })
-    else if (labelMs !== undefined || !moment.isHeld) moment.hold(ms)
-    else moment.release(ms)
+    else if (labelMs === undefined && moment.isHeld && fromMs <= moment.ms && moment.ms <= toMs) moment.release(ms)
+    else moment.hold(ms)
   }
 
   /** The row's event that is nearest to `ms` within the period; otherwise the last one before it, or -1. */

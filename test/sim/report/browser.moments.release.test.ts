@@ -9,6 +9,7 @@ import { KIND } from '../../../sim/report/events.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
 import { answersNode } from '../node/hosts.ts'
 import { Chromium, LAPTOP, MODIFIERS } from './chromium.ts'
+import { deployment } from './planted.ts'
 
 // As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
 vi.mock('../../../sim/report/script.ts', async () => ({
@@ -141,6 +142,18 @@ describe('The zoom', () => {
     await type('0')
     await type('-')
     expect(await range()).toEqual([0, 60_000])
+  })
+
+  it("shows a delay only with its fault's start, and keeps the names of empty rows apart", async () => {
+    await chromium.open(small, LAPTOP)
+    expect(await textsOf('.plot .delay')).not.toEqual([])
+    await chromium.clickOn('#findings [data-from="48000"]')
+    expect(await textsOf('.plot .delay')).toEqual([])
+    await chromium.clickOn('#findings [data-from="10000"]')
+    const ys = await chromium.evaluate<number[]>(
+      `[...document.querySelectorAll('.plot .name')].map((name) => name.getBBox().y)`,
+    )
+    expect(Math.min(...ys.slice(1).map((y, index) => y - ys[index]))).toBeGreaterThanOrEqual(14)
   })
 
   it('goes into compressed idle time, and gives it an axis', async () => {
@@ -284,7 +297,34 @@ it('The peak of the traffic is the same at any width, and no labels overlap', as
   expect([...peaks]).toEqual([expect.stringMatching(/^\d+\.\d$/)])
 })
 
+it('The labels and headings of a deployment are whole at 320 px', async () => {
+  await using sim = await deployment()
+  await sim.report(other)
+  await chromium.open(other, { width: 320, scheme: 'light' })
+  const labels = (await textsOf('.plot text:is(.label, .head)')).join(' ')
+  expect(labels).toContain('split m0 and m2 | m1, m3 and m4, all reach m5')
+  expect(labels).toContain('What the members see of one another')
+  expect(labels).not.toContain('…')
+  expect(await chromium.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
+})
+
 describe("A failure's report", () => {
+  it('opens at the first failed request, and names the fault before it', async () => {
+    await chromium.open(failed, LAPTOP)
+    expect(Math.round((await shownMs()) / 100)).toBe(415)
+    expect(await textOf('#now')).toBe('The last fault was from 40.000 s to 40.700 s: cut m1 → m2.')
+  })
+
+  it('has the times of its requests in seconds, and goes to one at a click', async () => {
+    await chromium.open(failed, LAPTOP)
+    expect(await textsOf('#failure summary')).toContain(
+      'The requests around "cut m1 -> m2" at 40.000 s, and the last ones',
+    )
+    expect(await textsOf('#failure .lines > *')).toEqual([expect.stringMatching(/^40\.500 s m1: GET \S+ 502/)])
+    await chromium.clickOn('#failure .lines > *')
+    expect(await shownMs()).toBe(40_500)
+  })
+
   it.each([1366, 400])('opens on its faults, which are on the first screen, %i px wide', async (width) => {
     await chromium.open(failed, { ...LAPTOP, width })
     const [fromMs, toMs] = await range()

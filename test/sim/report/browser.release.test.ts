@@ -305,6 +305,26 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(await shownMs()).toBeGreaterThan(earlier)
   })
 
+  it('holds the time of a click while another is held', async () => {
+    await chromium.open(file, LAPTOP)
+    await chromium.press('ArrowLeft', 37)
+    const heldMs = await shownMs()
+    await chromium.clickOn('.plot .traffic')
+    expect([await isPinned(), (await shownMs()) > heldMs + 1000]).toEqual([true, true])
+  })
+
+  it('keeps the focus on a change whose explanation is closed', async () => {
+    await chromium.open(file, LAPTOP)
+    const focused = `document.activeElement.closest('#changes button')?.textContent`
+    for (const close of [() => chromium.clickOn('#why button'), () => chromium.press('Escape', 27)]) {
+      await chromium.clickOn('#changes button')
+      const change = await chromium.evaluate(focused)
+      await close()
+      expect([await chromium.visibleText('#why'), await chromium.evaluate(focused)]).toEqual([null, change])
+      expect(change).toContain('m3')
+    }
+  })
+
   it('releases the time at a second click on empty space', async () => {
     await chromium.open(file, LAPTOP)
     for (const expected of [true, false]) {
@@ -337,7 +357,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
 
   it.each([
     ['total loss', (sim) => sim.network({ loss: 1 }), 'declared failed', /m1 was running\. Faults meanwhile: every link loses 100/],
-    ['a leave', (sim) => void sim.leave('m1'), 'marked as left', /In fact, m1 had (?:announced its leave|left at 3\.1\d\d s)\.$/],
+    ['a leave', (sim) => void sim.leave('m1'), 'marked as left', /In fact, m1 had begun to leave at 3\.170 s(?:, and had ended at 3\.1\d\d s)?\.$/],
     ['a restart', (sim) => sim.restart('m1'), '(?:marked as replaced|declared failed)', /In fact, m1 had restarted at 3\.170 s\.$/],
     ['a partition', (sim) => sim.partition(['m1']), 'declared failed', /the network was split between the two\.$/],
   ])('says what really happened to a member after %s', async (_, fault, change, truth) => {
@@ -364,7 +384,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await show(sim)
     const filter = (name, value, event) => chromium.evaluate(`(() => {
       Object.assign(document.querySelector('#queries-${name}'), { value: '${value}' }).dispatchEvent(new Event('${event}'))
-      return document.querySelector('#queries-lines').innerText.match(/(?<=ms  ).*/g)
+      return document.querySelector('#queries-lines').innerText.match(/(?<= s  ).*/g)
     })()`)
     const counts = () => chromium.evaluate(`[...document.querySelectorAll('#queries summary, #queries-count')].map((one) => one.textContent)`)
     expect(await counts()).toEqual(['Commands and queries: 3', '3 of 3 shown'])

@@ -9,7 +9,7 @@ import { pictureOf } from '../../../sim/report/picture.ts'
 import { sampled } from '../../../sim/report/samples.ts'
 import { IS_FULL } from '../../full.ts'
 import { Chromium, LAPTOP } from './chromium.ts'
-import { generatedRun, Lists, namesIn, rounded, sidesOf } from './oracle.ts'
+import { generatedRun, Lists, namesIn, sidesOf } from './oracle.ts'
 import { drainingRun } from './planted.ts'
 
 // As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
@@ -42,7 +42,6 @@ const VERBS = {
 }
 const CHANGE = new RegExp(`^(?:([\\d.]+)–)?([\\d.]+) s (\\S+) (${Object.keys(VERBS).join('|')}) by (.+)$`)
 const seconds = (ms) => (ms / 1000).toFixed(3)
-const duration = (ms) => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`)
 const isChange = ({ kind }) => Object.values(VERBS).includes(kind)
 const isDoubt = ({ kind }) => kind === 'suspect' || kind === 'failed'
 
@@ -70,9 +69,9 @@ const WALK = `(rowYs) => {
     const [[heading], [now], [tip], changes] = ['aside h2', '#now', '.tip', '#changes button'].map(texts)
     $('#changes button')?.click()
     const [steps, verdicts] = ['#why li', '#why p'].map(texts)
-    moments.push({ ms: Number($('.plot').ariaValueNow), heading, now, row, tip, changes, steps, verdicts, cells: cells.join('').trim() })
+    moments.push({ ms: Number($('.plot').ariaValueNow), heading, now, row, tip, changes, steps, verdicts, lists: $('#matrix').ariaLabel, cells: cells.join('').trim() })
   }
-  return { moments, findings: texts('#findings button') }
+  return moments
 }`
 
 /** `truths` are the faults, where the test knows them. */
@@ -86,7 +85,7 @@ async function compare(sim, truths?) {
   const width = await chromium.evaluate<number>(`document.querySelector('.plot').clientWidth`)
   const { rows } = drawn(picture, sampled(picture, picture.panels, STEPS), width)
   const rowYs = rows.map(({ y, height }) => y + height / 2)
-  const { moments, findings } = await chromium.evaluate<any>(`(${WALK})(${JSON.stringify(rowYs)})`)
+  const moments = await chromium.evaluate<any>(`(${WALK})(${JSON.stringify(rowYs)})`)
 
   const lists = new Lists(sim)
   const visited = new Set(moments.map(({ ms }) => ms))
@@ -101,6 +100,7 @@ async function compare(sim, truths?) {
       expect(moment.heading).toBe(`Who sees whom at ${seconds(moment.ms)} s`)
       compareChanges(moment, lists)
       compareMatrix(moment, lists, named(picture.panels.flat()), verdicts)
+      compareMatrixText(moment, lists)
       compareTip(moment, lists, named(panel), named(members))
       compareFlags(moment, lists)
       compareExplanation(moment, lists, hosts, truth)
@@ -110,7 +110,6 @@ async function compare(sim, truths?) {
       throw error
     }
   }
-  if (truths !== undefined) compareFindings(findings, sim, hosts, truths)
   return moments
 }
 
@@ -150,6 +149,22 @@ function compareMatrix({ cells }, lists, order, verdicts) {
     .filter((name) => lists.lists.has(name))
     .flatMap((observer) => order.map((subject) => cell(observer, subject)))
   expect(verdicts === undefined ? cells.replaceAll('!', '') : cells).toBe(expected.join(' '))
+}
+
+function compareMatrixText({ lists: text }, { lists }) {
+  const stated = [...text.matchAll(/Seen by (.+?): (.+?) alive(?:; (.+?) suspected)?\./g)]
+  for (const [, observers, ...parts] of stated) {
+    for (const observer of namesIn(observers).names) {
+      const views = [[observer, { state: 'alive' }], ...lists.get(observer)]
+      for (const [index, state] of ['alive', 'suspect'].entries()) {
+        const real = views.filter(([, view]) => view.state === state).map(([name]) => name)
+        const { names, count } = parts[index] === undefined ? { names: [], count: 0 } : namesIn(parts[index])
+        expect([count, names.filter((name) => !real.includes(name))]).toEqual([real.length, []])
+      }
+    }
+  }
+  if (text.includes('Other lists')) return
+  expect(stated.reduce((sum, [, observers]) => sum + namesIn(observers).count, 0)).toBe(lists.size)
 }
 
 function compareTip({ tip, ms }, { lists }, observers, members) {
@@ -238,53 +253,6 @@ function compareFaults({ now }, { down, paused, group, cuts }, verdicts) {
   expect(now.includes('No fault is active')).toBe(expected.length === 0)
   expect((labels?.split('; ').length ?? 0) + Number(more)).toBe(expected.length)
   for (const label of labels?.split('; ') ?? []) expect(label).toMatch(new RegExp(`^(?:${expected.join('|')})`))
-}
-
-function compareFindings(findings, sim, hosts, truths) {
-  const events = new Lists(sim).future.toReversed()
-  const times = [...new Set([...events.map(({ atMs }) => atMs), ...truths.map(({ fromMs }) => fromMs)])].sort(
-    (one, other) => one - other,
-  )
-  const truthAt = (ms) => truths.findLast(({ fromMs }) => fromMs <= ms)
-  /** The first time from then on at which the condition holds. */
-  const when = (fromMs, holds) => {
-    const lists = new Lists(sim)
-    return times.find((ms) => ms >= fromMs && holds(lists.advance(ms), ms))
-  }
-  expect(findings).not.toEqual([])
-  for (const finding of findings) {
-    const truth = truths.find(({ fromMs }) => finding.startsWith(`${seconds(fromMs)} s `))
-    const { fromMs } = truth
-    const sides = sidesOf(hosts, truth)
-    const [, ended] = /^\S+ s (m\d+) (?:crashed|vanished)\./.exec(finding) ?? []
-    const before = sidesOf(hosts, truths[truths.indexOf(truth) - 1])
-    const isLost = (observer, subject) =>
-      ended === undefined
-        ? sides.has(subject) &&
-          sides.get(observer) !== sides.get(subject) &&
-          before.get(observer) === before.get(subject)
-        : subject === ended
-    if (finding.includes('First detected')) {
-      const first = events.find((one) => one.atMs > fromMs && isDoubt(one) && isLost(one.observer, one.subject))
-      expect(finding).toMatch(
-        new RegExp(`by ${first.observer}, which \\w+ ${first.subject} after ${duration(first.atMs - fromMs)}`),
-      )
-    }
-    if (finding.includes('All removals')) {
-      const goneMs = when(fromMs, ({ lists }) =>
-        [...lists].every(([observer, list]) => ![...list.keys()].some((subject) => isLost(observer, subject))),
-      )
-      expect(finding).toContain(`were done after ${duration(goneMs - fromMs)}.`)
-    }
-    if (/agreed|as correct|still wrong/.test(finding)) {
-      const rightMs = when(fromMs, (lists, ms) => lists.verdicts(hosts, truthAt(ms)).every(([, , isRight]) => isRight))
-      if (finding.includes('still wrong'))
-        expect(rightMs ?? Infinity).toBeGreaterThanOrEqual(
-          truths.find((one) => one.fromMs > fromMs)?.fromMs ?? rounded(sim.now),
-        )
-      else expect(finding).toMatch(new RegExp(`[aA]fter ${duration(rightMs - fromMs)}`))
-    }
-  }
 }
 
 const seeds = (count) => Array.from({ length: IS_FULL ? 8 * count : count }, (_, index) => index + 1)

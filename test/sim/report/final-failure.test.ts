@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { expect, it } from 'vitest'
 import { runScenario } from '../../../sim/play/play.ts'
@@ -26,4 +27,12 @@ it.each([
   )
   expect(reportHtml(sim.history)).toContain(html)
   expect(reportHtml(sim.history)).toContain('<details><summary>The last events')
+})
+
+it('A report of a failure shows what a power failure has lost, apart from the rest of the message', async () => {
+  const { sim } = await runScenario(
+    { seed: 1, members: 1, steps: [{ atMs: 217, do: 'vanish', host: 'm0' }] },
+    { service: () => writeFileSync('/data/orders', 'one'), finally: { never: () => false } },
+  )
+  expect(reportHtml(sim.history)).toMatch(/<details open><summary>Unsynced changes that m0 lost .* at 0\.217\ss</)
 })

@@ -2,20 +2,15 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { KIND } from '../../../sim/report/events.ts'
-import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
+import { reportSvg } from '../../../sim/report/html.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
-import { Views } from '../../../sim/report/views.ts'
+import { SEEN, Views } from '../../../sim/report/views.ts'
 import { durationText } from '../../../sim/report/words.ts'
 import { answersNode } from '../node/hosts.ts'
 import { project } from '../node/projects.ts'
-import { drainingRun } from './planted.ts'
+import { drainingRun, findingsOf } from './planted.ts'
 
 answersNode()
-
-const findingsOf = (sim) =>
-  [...reportHtml(sim.history).matchAll(/<\/time> <span>(.*?)<\/span>/g)].map(([, html]) =>
-    html.replaceAll(/<\/?b>/g, ''),
-  )
 
 function shareRight(sim) {
   const views = new Views(pictureOf(sim.history))
@@ -47,7 +42,7 @@ it('Each row has its own delays, also that of a member which crashed before a pa
 
 describe('The findings', () => {
   it.each([
-    ['the run ends', () => {}, /^Healed \(.*\)\. Some lists were still wrong when the run ended, 0 ms later\.$/],
+    ['the run ends', () => {}, / s Healed \(.*\)\. Some lists were still wrong when the run ended, 0 ms later\.$/],
     [
       'another fault begins',
       (sim) => sim.at(sim.now + 0.01, () => sim.crash('m2')),
@@ -104,7 +99,11 @@ describe('A partition with shared hosts', () => {
     await sim.run(1370)
     sim.partition(['m0'], { shared: ['m2'] })
     await sim.run(20_000)
-    expect([sim.cluster('m0').size, shareRight(sim), findingsOf(sim)]).toEqual([3, 1, []])
+    expect([sim.cluster('m0').size, shareRight(sim), findingsOf(sim)]).toEqual([
+      3,
+      1,
+      [expect.stringContaining('No member was declared failed.')],
+    ])
     expect(pictureOf(sim.history).bands[0].label).toBe('split m0 | m1, all reach m2')
     sim.crash('m2')
     await sim.run(30_000)
@@ -158,9 +157,14 @@ describe('A member that leaves', () => {
     expect(reportSvg(sim.history)).toMatch(/<path class="leaving" d="M.*listed as leaving/)
   })
 
-  it('makes no list wrong by being removed before its process ends', async () => {
+  it('makes only those lists wrong that still have it, once another has removed it', async () => {
     await using sim = await drainingRun()
     const views = new Views(pictureOf(sim.history))
-    for (views.moveTo(1000); views.nextMs < Infinity; views.moveTo(views.nextMs)) expect(views.shareRight).toBe(1)
+    const wrong = new Set()
+    for (views.moveTo(1000); views.nextMs < Infinity; views.moveTo(views.nextMs)) {
+      for (const observer of [0, 2, 3, 4])
+        if (views.isRight(observer, 1) === false) wrong.add(views.stateOf(observer, 1))
+    }
+    expect(wrong).toEqual(new Set([SEEN.alive]))
   })
 })

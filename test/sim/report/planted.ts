@@ -1,6 +1,7 @@
 /** Runs that fail for a reason in the application. Importers must call `answersNode`. */
 import net from 'node:net'
 import { Simulation } from '../../../sim/index.ts'
+import { reportHtml } from '../../../sim/report/html.ts'
 
 const voters = ['m0', 'm1', 'm2']
 
@@ -106,4 +107,21 @@ export async function drainingRun() {
   finish()
   await sim.run(5000)
   return sim
+}
+
+/** One member leaves and returns, and another leaves while only m5 joins two sides. */
+export async function deployment(sim = new Simulation({ seed: 73, members: 6 })) {
+  sim.at(10_000, () => sim.leave('m1'))
+  sim.at(22_000, () => sim.restart('m1'))
+  sim.at(30_000, () => sim.partition(['m0', 'm2'], { shared: ['m5'] }))
+  sim.at(60_000, () => sim.leave('m2'))
+  sim.at(75_000, () => sim.heal())
+  await sim.run(95_000)
+  return sim
+}
+
+/** The lines under "Detection and recovery", without their markup. */
+export function findingsOf(sim) {
+  const lines = reportHtml(sim.history).matchAll(/<time>.*?<\/span>/g)
+  return Array.from(lines, ([html]) => html.replaceAll(/<.*?>/g, '').replaceAll('\u00a0', ' '))
 }
