@@ -1,8 +1,8 @@
 /** A member on a network that prints its events. It needs `ROLLCALL_SEEDS` and `ROLLCALL_KEY`, and runs until a signal. */
 import { Cluster } from 'rollcall'
 
-const { ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 // #region events
+const { ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const cluster = new Cluster({
   seeds: ROLLCALL_SEEDS, // two or three members, such as '10.0.0.1,10.0.0.2', or a DNS name
   keys: ROLLCALL_KEY, // the same everywhere; `npx rollcall key` generates one
