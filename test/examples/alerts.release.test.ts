@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Cluster, type ClusterOptions, prometheusText } from '../../src/index.ts'
+import { createObjects } from '../../src/objects/index.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { freePort } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
@@ -106,6 +107,8 @@ it.each<[Record<string, string>, string[]]>([
   [{ rollcall_members_indirect: '0+0x15', rollcall_stream_relayed_peers: '1+0x15' }, ['LinkBroken']],
   [{ rollcall_loop_late_total: '0+3x15' }, ['ProcessStalls']],
   [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['ForeignPacketsOrWrongKeys']],
+  [{ 'rollcall_object_failed_saves_total{kind="room"}': '0+1x15' }, ['ObjectQueriesFail']],
+  [{ 'rollcall_object_refused_saves_total{kind="room"}': '0+9x15' }, []],
 ])('%j fires %j', (series, alerts) => expectAlerts(series, alerts))
 
 it.each([
@@ -163,7 +166,7 @@ async function seriesOfRun(sim, scrapeSeconds: number, atSeconds: number) {
       if (second % scrapeSeconds !== (14 * index) % scrapeSeconds) continue
       const labels = { job: 'shop', instance: host }
       const text = sim.running.includes(host) ? prometheusText(sim.cluster(host).stats(), { labels }) : ''
-      const lines = [...text.matchAll(/^(rollcall_(?:calls|members|joins|leaves|observer|pool)\S*) (\S+)$/gm)]
+      const lines = [...text.matchAll(/^(rollcall_(?:calls|members|joins|leaves|object|observer|pool)\S*) (\S+)$/gm)]
       for (const [, name] of scraped.get(host) ?? []) samples.get(name)[second / STEP_SECONDS] = 'stale'
       for (const [, name, value] of lines) {
         if (!samples.has(name)) samples.set(name, [])
@@ -224,6 +227,33 @@ it.each([
     sim.at(1000 * second, () => void take.call(hosts[second % 4], 1, { timeoutMs: 1000 }).catch(() => {}))
   sim.at(71_000, () => sim.slowService(hosts[1], forMs, 3000))
   await expectTimeline(sim, { 60: [], 240: [], 540: alerts, 840: [] })
+})
+
+it.each([
+  ['fires while the database is down, and resolves', 411_000, ['ObjectQueriesFail']],
+  ['stays silent if that lasts ten seconds', 10_000, []],
+])('ObjectQueriesFail %s', async (_, forMs, alerts) => {
+  await using sim = new Simulation({ seed: 1, members: 1, warm: true, checks: false })
+  await sim.run(100)
+  let stored
+  const query =
+    (run) =>
+    async (...args) => {
+      if (sim.now > 71_000 && sim.now < 71_000 + forMs) throw new Error('the database is down')
+      return run(...args)
+    }
+  const rooms = createObjects(
+    sim.cluster('m0').on('warning', () => {}),
+    'room',
+    {
+      load: query(() => ({ state: {}, version: stored })),
+      save: query((_key, _room, { expected, version }) => expected === stored && Boolean((stored = version))),
+      version: query(() => stored),
+    },
+  )
+  const touch = rooms.write('touch', () => {})
+  for (let second = 1; second < 900; second += 5) sim.at(1000 * second, () => void touch('lobby').catch(() => {}))
+  await expectTimeline(sim, { 60: [], 180: [], 330: alerts, 870: [] })
 })
 
 /** A front end whose pool calls three workers twice a second, while `isBusy` holds. */
