@@ -10,6 +10,7 @@ export interface Package {
   readonly main?: unknown
   readonly exports?: unknown
   readonly imports?: unknown
+  readonly tsconfig?: unknown
 }
 
 /** By directory. Bound: the packages that programs load. */
@@ -24,8 +25,8 @@ export function packageAt(directory: string): Package | undefined {
 
 function readPackage(path: string): Package {
   try {
-    const { name, type, main, exports, imports } = JSON.parse(readText(path)) as Package
-    return { directory: dirname(path), name, type, main, exports: exports ?? undefined, imports }
+    const { name, type, main, exports, imports, tsconfig } = JSON.parse(readText(path)) as Package
+    return { directory: dirname(path), name, type, main, exports: exports ?? undefined, imports, tsconfig }
   } catch (cause) {
     throw Object.assign(loaderError('ERR_INVALID_PACKAGE_CONFIG', `Invalid package config ${path}`), { cause })
   }

@@ -9,7 +9,14 @@ import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { exists, isFile, realPath, throughLayer, writtenLayer } from './file-view.ts'
 import { foldersOf, locate, locateRequired, type Search, USUAL_SEARCH } from './locate.ts'
-import { isPathSpecifier, isTypeScript, resolveFromTypeScript, sourceFile, sourcesOf } from './typescript-paths.ts'
+import {
+  isPathSpecifier,
+  isTypeScript,
+  resolveFromTypeScript,
+  sourceFile,
+  sourcesOf,
+  withUnappliedOptions,
+} from './typescript-paths.ts'
 import { reportToWatchMode } from './watch-mode.ts'
 
 const MAX_RESOLUTIONS = 100_000
@@ -54,8 +61,8 @@ export function resolveRequire(
         : runHandler(amongRealFiles)
     if (layer === undefined || !mayDiffer(layer, specifier, parentPath, found, search)) return found
   } catch (error) {
+    missing = runHandler(() => withUnappliedOptions(error, specifier, parentPath))
     if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error
-    missing = error
   }
   const findsSources = runsTypeScript() && isPathSpecifier(specifier)
   for (const parent of parents) {
@@ -78,7 +85,17 @@ export function resolveImport(specifier: string, parentUrl: string): string {
     // The second attempt throws the error that holds for this program.
   }
   const findsSources = runsTypeScript()
-  return throughLayer(layer, () => findImport(specifier, parentUrl, findsSources))
+  return throughLayer(layer, () => {
+    try {
+      return findImport(specifier, parentUrl, findsSources)
+    } catch (error) {
+      throw withUnappliedOptions(error, specifier, pathOfParent(parentUrl))
+    }
+  })
+}
+
+function pathOfParent(url: string): string {
+  return url.startsWith('file:') ? fileURLToPath(url) : ''
 }
 
 /** Such a program really runs under tsx or the like, with which its JavaScript packages find the project's sources too. */
@@ -87,7 +104,7 @@ function runsTypeScript(): boolean {
 }
 
 function findImport(specifier: string, parentUrl: string, findsSources: boolean): string {
-  const parentPath = parentUrl.startsWith('file:') ? fileURLToPath(parentUrl) : ''
+  const parentPath = pathOfParent(parentUrl)
   const source = resolveFromTypeScript(specifier, parentPath)
   if (source !== undefined) return pathToFileURL(source).href
   const url = locate('import', specifier, parentUrl)

@@ -11,6 +11,7 @@ const SOURCE_EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
   '.cjs': ['.cts'],
 }
 const IMPLICIT_EXTENSIONS = ['.ts', '.tsx', '.js', '.json']
+const NOT_FOUND = /MODULE_NOT_FOUND|PATH_NOT_EXPORTED|IMPORT_NOT_DEFINED/
 
 export function isTypeScript(path: string): boolean {
   return /\.(?:[cm]?ts|tsx)$/.test(path)
@@ -46,9 +47,30 @@ export function sourceFile(path: string): string | undefined {
   return found && realPath(found)
 }
 
+/**
+ * These options only guide the type checker, so the compiled program finds its files without them, and so does a simulated one.
+ * If it finds none, its error names those that are set.
+ */
+export function withUnappliedOptions<Failure>(error: Failure, specifier: string, parentPath: string): Failure {
+  const { code = '' } = error as NodeJS.ErrnoException
+  if (!isTypeScript(parentPath) || !NOT_FOUND.test(code)) return error
+  const project = compilerOptionsFor(parentPath) ?? {}
+  const remedies = {
+    moduleSuffixes: 'import the file by its full name',
+    ...(isPathSpecifier(specifier)
+      ? { rootDirs: 'import the file by its real path' }
+      : { customConditions: 'build the package, or start the test with node --conditions' }),
+  }
+  for (const [name, remedy] of Object.entries(remedies)) {
+    const note = `\nLike Node, the simulator ignores ${name} in tsconfig.json. If the import relies on it, ${remedy}.`
+    if (project[name] !== undefined) (error as Error).message += note
+  }
+  return error
+}
+
 /** An exact entry of `paths` wins, and then the longest prefix. */
 function aliases(specifier: string, parentPath: string): string[] {
-  const { paths = {}, baseUrl, pathsBasePath = '' } = compilerOptionsFor(parentPath)
+  const { paths = {}, baseUrl, pathsBasePath = '' } = compilerOptionsFor(parentPath) ?? {}
   const inBase = (target: string): string => resolve(baseUrl ?? pathsBasePath, target)
   if (Object.hasOwn(paths, specifier)) return paths[specifier]?.map(inBase) ?? []
   for (const [pattern, targets] of Object.entries(paths).sort(

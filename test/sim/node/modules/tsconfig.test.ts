@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import { compilerOptionsFor } from '../../../../sim/node/modules/tsconfig.ts'
@@ -64,4 +65,101 @@ it('${configDir} is the folder of the configuration that extends a base', () => 
   })
   const { baseUrl, paths } = optionsOf('api/src/main.ts')
   expect([baseUrl, resolve(paths['@/*'][0])]).toEqual([join(folder, 'api/lib'), join(folder, 'api/src/*')])
+})
+
+const BASE = { compilerOptions: { target: 'es2020' } }
+
+it.each([
+  ['a .jsonc file', './base.jsonc', { 'base.jsonc': BASE }],
+  ['a file without an extension', './base', { base: BASE }],
+  ['a file whose name has a dot', './tsconfig.base', { 'tsconfig.base.json': BASE }],
+  ['a path with backslashes', '.\\configs\\base.json', { 'configs/base.json': BASE }],
+  [
+    'a list, in which the last wins',
+    ['./a', './b'],
+    { 'a.json': { compilerOptions: { target: 'es5' } }, 'b.json': BASE },
+  ],
+  [
+    'a list whose files share a base',
+    ['./a', './b'],
+    { 'a.json': { extends: './c' }, 'b.json': { extends: './c' }, 'c.json': BASE },
+  ],
+  [
+    'a package',
+    '@org/config',
+    { 'node_modules/@org/config/tsconfig.json': BASE, 'node_modules/@org/config/index.js': 1 },
+  ],
+  ['a file of a package', '@org\\config\\node', { 'node_modules/@org/config/node.json': BASE }],
+  [
+    'an export',
+    'config/strict',
+    { 'node_modules/config/package.json': { exports: { './strict': './a.json' } }, 'node_modules/config/a.json': BASE },
+  ],
+  [
+    "a package's field tsconfig",
+    'config',
+    { 'node_modules/config/package.json': { tsconfig: 'a.json' }, 'node_modules/config/a.json': BASE },
+  ],
+])('extends may name %s', (_, base, files) => {
+  expect(workspace({ 'tsconfig.json': { extends: base }, ...files }).optionsOf('main.ts')).toEqual(BASE.compilerOptions)
+})
+
+const INHERITED = { baseUrl: '.', paths: { a: ['b'] }, target: 'es2020', useDefineForClassFields: false, jsx: 'react' }
+
+it.each(Object.keys(INHERITED))('null unsets an inherited %s', (name) => {
+  const unset = { compilerOptions: { [name]: null } }
+  for (const config of [{ extends: './base', ...unset }, { extends: ['./base', './unset'] }]) {
+    const files = { 'tsconfig.json': config, 'base.json': { compilerOptions: INHERITED }, 'unset.json': unset }
+    const options = workspace(files).optionsOf('main.ts')
+    expect(Object.keys(INHERITED).filter((each) => !(each in options))).toEqual([name])
+  }
+})
+
+it.each(['extends', 'compilerOptions', 'files', 'include', 'exclude', 'references'])('%s may be null', (name) => {
+  expect(workspace({ 'tsconfig.json': { [name]: null } }).optionsOf('main.ts')).toEqual({})
+})
+
+it('Every path may have backslashes', () => {
+  const { folder, optionsOf } = workspace({
+    'tsconfig.json': { files: [], references: [{ path: '.\\configs\\app.json' }] },
+    'configs/app.json': {
+      include: ['..\\src\\**\\*'],
+      compilerOptions: { baseUrl: '..\\src', paths: { '@/*': ['lib\\*'] } },
+    },
+  })
+  expect(optionsOf('src/main.ts')).toMatchObject({ baseUrl: join(folder, 'src'), paths: { '@/*': ['lib/*'] } })
+})
+
+function optionsIn(content) {
+  const folder = project()
+  writeFileSync(join(folder, 'tsconfig.json'), content)
+  return compilerOptionsFor(join(folder, 'main.ts'))
+}
+
+const SAVED =
+  '\uFEFF// "a\r\n{ /* b\r\n */ "compilerOptions":\u00A0{ "name": "//a/*,]", "lib": ["b", /* c */], }, // d\r\n}'
+
+it.each([
+  ['UTF-8', Buffer.from(SAVED)],
+  ['UTF-16LE', Buffer.from(SAVED, 'utf16le')],
+  ['UTF-16BE', Buffer.from(SAVED, 'utf16le').swap16()],
+])('A file in %s may have a byte order mark, comments, trailing commas and a no-break space', (_, bytes) => {
+  expect(optionsIn(bytes)).toEqual({ name: '//a/*,]', lib: ['b'] })
+})
+
+it.each(['', '// nothing'])('The file %j sets no option', (text) => {
+  expect(optionsIn(text)).toEqual({})
+})
+
+it.each([
+  ['/*\n*/ {\n"a" 1 }', 'line 3'],
+  ['null', 'its content must be an object'],
+  ['{ "compilerOptions": [] }', 'compilerOptions must be an object'],
+  ['{ "compilerOptions": { "baseUrl": true } }', 'baseUrl has true in place of a path'],
+  ['{ "compilerOptions": { "paths": { "a": [1] } } }', 'paths has 1 in place of a path'],
+  ['{ "extends": {} }', 'extends has {} in place of a path'],
+  ['{ "extends": "./absent" }', "cannot find './absent'"],
+  ['{ "extends": "./tsconfig" }', 'it extends itself'],
+])('%j is refused: %s', (text, problem) => {
+  expect(() => optionsIn(text)).toThrow(new RegExp(`^Invalid .*tsconfig.json: .*${RegExp.escape(problem)}`))
 })
