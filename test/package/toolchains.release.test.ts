@@ -213,11 +213,12 @@ describe.concurrent('A TypeScript project', () => {
   )
 
   it(
-    'is told what to install if it has only TypeScript 7',
+    'is compiled by TypeScript 7, and is told what to install without it',
     async () => {
       using project = projectWith({ 'main.ts': 'enum State { Ready }', 'simulate.mjs': simulating('main.ts') })
-      project.link('typescript')
       expect((await run(project.folder, process.execPath, 'simulate.mjs')).errors).toContain('install tsx or esbuild')
+      project.link('typescript')
+      expect(await run(project.folder, process.execPath, 'simulate.mjs')).toMatchObject({ code: 0 })
     },
     LIMIT_MS,
   )
