@@ -39,7 +39,7 @@ export function watchWaiting(): void {
   })
 }
 
-/** A promise that only a host's timer would resolve involves no API. Node 20 then exits without a word, and runs no more ticks. */
+/** A promise that only a host's timer would resolve involves no API. Node then exits without naming the cause, and runs no more ticks. */
 function warnAtExit(): void {
   if (lastHost === undefined || mainProcess.exitCode !== UNSETTLED_TOP_LEVEL_AWAIT) return
   const message = `The test ended at an await after it had used the service of ${lastHost}, whose work needs virtual time. ${REMEDY}`
