@@ -134,7 +134,7 @@ describe.skipIf(process.platform === 'win32').each([
       for (let count = 0; count < 10; count++) all.add(await request(item))
       return [...all].toSorted()
     }
-    const usesBoth = () => expect.poll(replies, PATIENCE).toEqual(['200 a', '200 b'])
+    const usesBoth = () => expect.poll(() => replies(), PATIENCE).toEqual(['200 a', '200 b'])
     await usesBoth()
     return { first, second, child, port, request, replies, usesBoth, warnings: () => warnings }
   }
@@ -165,7 +165,7 @@ describe.skipIf(process.platform === 'win32').each([
     await usesBoth()
 
     await second.cluster.setMetadata({ [field]: second.port, draining: true })
-    await expect.poll(replies, PATIENCE).toEqual(['200 a'])
+    await expect.poll(() => replies(), PATIENCE).toEqual(['200 a'])
   })
 
   it('works over IPv6, and avoids a backend that sheds load', async () => {

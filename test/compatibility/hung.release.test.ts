@@ -61,7 +61,7 @@ it(`The command line shows busy and hung members from the list of a member of ${
   const stuck = await fleet.start('stuck', 'current', { thread: true, hungAfterMs: 2000 })
   const resumes = [block(slow), block(stuck)]
   const members = (...flags) => cli('current', 'rollcall', 'members', address, ...flags)
-  await expect.poll(members, POLL).toMatch(/slow .* alive,busy [^]*stuck .* hung/)
+  await expect.poll(() => members(), POLL).toMatch(/slow .* alive,busy [^]*stuck .* hung/)
   expect(JSON.parse(await members('--json'))).toMatchObject({
     members: [{ name: 'old' }, { name: 'slow', state: 'alive', busy: true }],
     failed: [{ name: 'stuck', saidSo: true, hung: true }],
