@@ -16,14 +16,14 @@ import { APPLICATIONS } from './applications.ts'
 
 const PACKAGES = [
   'prom-client@15.1.3',
-  'express@5.1.0',
+  'express@5.3.0',
   'fastify@5.12.10',
-  '@opentelemetry/api@1.9.1',
-  '@opentelemetry/sdk-metrics@2.12.2',
-  '@opentelemetry/exporter-prometheus@0.223.3',
-  '@nestjs/common@12.7.2',
-  '@nestjs/core@12.7.0',
-  '@nestjs/platform-express@12.6.3',
+  '@opentelemetry/api@1.10.0',
+  '@opentelemetry/sdk-metrics@3.2.0',
+  '@opentelemetry/exporter-prometheus@0.303.0',
+  '@nestjs/common@12.9.0',
+  '@nestjs/core@12.9.0',
+  '@nestjs/platform-express@12.9.0',
   'reflect-metadata@0.2.2',
   'rxjs@7.8.2',
 ]
