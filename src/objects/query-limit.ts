@@ -2,8 +2,9 @@
  * Bounds the open queries after an overload, so that it ends.
  *
  * A query that has timed out usually stays in the client's queue, and the next call adds another. Or a load gets through
- * that queue, and the save after it does not. So a timeout cuts the bound to one, and it grows as queries succeed. Only
- * loads and version queries wait. Saves are bounded by the loaded objects, and a save that fails costs another load.
+ * that queue, and the save after it does not. So any timeout cuts the bounds to one, and they grow as queries succeed.
+ * Loads have their own bound, since a thousand quick saves say nothing about how many loads fit. Saves never wait: the
+ * loaded objects bound them, and one that fails costs another load.
  */
 import type { ReplyTimeouts } from '../client/reply-timeouts.ts'
 import type { Timer } from '../surroundings.ts'
@@ -11,7 +12,6 @@ import type { Timer } from '../surroundings.ts'
 export type QueryName = 'load' | 'save' | 'version'
 
 export interface OpenQuery {
-  readonly name: QueryName
   readonly place: number
   readonly beganAt: number
   isCounted: boolean
@@ -22,6 +22,12 @@ export interface Waiter {
   begin(query: OpenQuery): void
   /** `isAnswering`: other queries have succeeded meanwhile. */
   refuse(isAnswering: boolean): void
+}
+
+export interface QueryLimitParts {
+  readonly now: () => number
+  readonly timeouts: ReplyTimeouts
+  readonly timeoutMs: number
 }
 
 /** A failure that takes so much longer than the fastest success is probably the client's own timeout. */
@@ -36,53 +42,61 @@ const FIRST_PAUSE = 0.1
 /** The bound is lifted if it has held no query back for this long. */
 const CALM = 3
 
+export function queryLimitsOf(parts: QueryLimitParts): Readonly<Record<QueryName, QueryLimit>> {
+  const create = (): QueryLimit =>
+    new QueryLimit(parts, (ms) => Object.values(limits).forEach((limit) => limit.cut(ms)))
+  const limits: Record<QueryName, QueryLimit> = { load: create(), save: create(), version: create() }
+  return limits
+}
+
 export class QueryLimit {
-  readonly #now: () => number
-  readonly #timeouts: ReplyTimeouts
-  readonly #timeoutMs: number
-  /** Version queries are short, and serve objects that are loaded. Bound: `maxLoaded`. */
-  readonly #waiting = { version: new Map<Waiter, Timer>(), load: new Map<Waiter, Timer>() }
-  readonly #fastestMs = { load: Infinity, save: Infinity, version: Infinity }
-  /** The place of the youngest that has succeeded. */
-  readonly #succeeded = { load: 0, save: 0, version: 0 }
+  readonly #parts: QueryLimitParts
+  readonly #onOverload: (failedAfterMs: number) => void
+  /** Value: its timeout. Bound: `maxLoaded`. */
+  readonly #waiting = new Map<Waiter, Timer>()
   #limit = Infinity
-  #lastPlace = 0
   /** The open queries that have begun since the last cut, and before it. */
   #open = 0
   #stale = 0
+  /** Queries are numbered as they begin. These are the last one, the last before the cut, and the youngest success. */
+  #lastPlace = 0
   #cutPlace = 0
+  #succeededPlace = 0
   /** Queries up to this place no longer count. A younger one has got past them, so they may never settle. */
   #forgottenPlace = 0
+  /** Since the last cut, because the database may have become slower for good. */
+  #fastestMs: number | undefined
   #harmlessMs = 0
-  #pauseMs = 0
+  #pauseMs: number
   #isPausing = false
-  #activeAt = 0
+  #activeAt = -Infinity
   #answeredAt = -Infinity
   #heldAt = 0
 
-  constructor(now: () => number, timeouts: ReplyTimeouts, timeoutMs: number) {
-    this.#now = now
-    this.#timeouts = timeouts
-    this.#timeoutMs = timeoutMs
+  constructor(parts: QueryLimitParts, onOverload: (failedAfterMs: number) => void) {
+    this.#parts = parts
+    this.#onOverload = onOverload
+    this.#pauseMs = FIRST_PAUSE * parts.timeoutMs
   }
 
   /** Counts a query that must not wait. */
-  begin(name: QueryName): OpenQuery {
+  begin(): OpenQuery {
     this.#open++
-    this.#activeAt = this.#now()
-    return { name, place: ++this.#lastPlace, beganAt: this.#activeAt, isCounted: true, isLate: false }
+    this.#activeAt = this.#parts.now()
+    return { place: ++this.#lastPlace, beganAt: this.#activeAt, isCounted: true, isLate: false }
   }
 
   /** Begins a query once there is room. */
-  request(name: 'load' | 'version', waiter: Waiter): void {
-    if (this.#limit === Infinity) return waiter.begin(this.begin(name))
-    const since = this.#now()
-    if (since - this.#heldAt > CALM * this.#timeoutMs) this.#limit = Infinity
-    const timeout = this.#timeouts.start(LONGEST_WAIT * this.#timeoutMs, () => {
-      this.#waiting[name].delete(waiter)
+  request(waiter: Waiter): void {
+    if (this.#limit === Infinity) return waiter.begin(this.begin())
+    const { now, timeouts, timeoutMs } = this.#parts
+    const since = now()
+    if (since - this.#heldAt > CALM * timeoutMs) this.#limit = Infinity
+    const timeout = timeouts.start(LONGEST_WAIT * timeoutMs, () => {
+      this.#waiting.delete(waiter)
       waiter.refuse(this.#answeredAt >= since)
     })
-    this.#waiting[name].set(waiter, timeout)
+    this.#waiting.set(waiter, timeout)
     this.#admit()
   }
 
@@ -94,39 +108,44 @@ export class QueryLimit {
   }
 
   onSettled(query: OpenQuery, hasSucceeded: boolean): void {
-    const { name, beganAt, isLate } = query
-    this.#activeAt = this.#now()
-    const tookMs = this.#activeAt - beganAt
-    const usualMs = this.#fastestMs[name] === Infinity ? 0 : this.#fastestMs[name]
+    this.#activeAt = this.#parts.now()
+    const tookMs = this.#activeAt - query.beganAt
     this.#release(query)
     if (hasSucceeded) this.#answeredAt = this.#activeAt
-    if (hasSucceeded && !isLate) this.#onSuccess(query, tookMs)
-    else if (!isLate && tookMs - usualMs >= SLOW_FAILURE_MS) this.#onOverdue(query)
+    if (hasSucceeded && !query.isLate) this.#onSuccess(query, tookMs)
+    else if (!query.isLate && tookMs - (this.#fastestMs ?? 0) >= SLOW_FAILURE_MS) this.#onOverdue(query)
     this.#admit()
   }
 
-  #onSuccess({ name, place }: OpenQuery, tookMs: number): void {
-    this.#fastestMs[name] = Math.min(this.#fastestMs[name], tookMs)
-    this.#succeeded[name] = Math.max(this.#succeeded[name], place)
+  cut(failedAfterMs: number): void {
+    const { now, timeoutMs } = this.#parts
+    this.#limit = 1
+    this.#stale += this.#open
+    this.#open = 0
+    this.#cutPlace = this.#lastPlace
+    this.#fastestMs = undefined
+    this.#heldAt = now()
+    // The delay must stay well below the client's own timeout.
+    this.#harmlessMs = Math.min(HARMLESS_DELAY * timeoutMs, failedAfterMs / 4)
+  }
+
+  #onSuccess({ place }: OpenQuery, tookMs: number): void {
     if (place <= this.#cutPlace) return
+    this.#fastestMs = Math.min(this.#fastestMs ?? Infinity, tookMs)
+    this.#succeededPlace = Math.max(this.#succeededPlace, place)
     this.#stale = 0
     this.#forgottenPlace = this.#cutPlace
-    this.#pauseMs = FIRST_PAUSE * this.#timeoutMs
-    this.#limit += tookMs - this.#fastestMs[name] < this.#harmlessMs ? 1 : 1 / this.#limit
+    this.#pauseMs = FIRST_PAUSE * this.#parts.timeoutMs
+    // A longer delay may still be that of a large object, so the bound never stops growing.
+    const delayMs = tookMs - this.#fastestMs
+    this.#limit += delayMs <= this.#harmlessMs ? 1 : this.#harmlessMs / delayMs / this.#limit
   }
 
   #onOverdue(query: OpenQuery): void {
     if (query.place <= this.#cutPlace) return
     // Then it is no queue that holds it up, but a lock on its row, or a broken connection.
-    if (this.#succeeded[query.name] > query.place) return this.#release(query)
-    if (this.#limit === Infinity) this.#pauseMs = FIRST_PAUSE * this.#timeoutMs
-    this.#limit = 1
-    this.#stale += this.#open
-    this.#open = 0
-    this.#cutPlace = this.#lastPlace
-    this.#heldAt = this.#now()
-    // The delay must stay well below the client's own timeout.
-    this.#harmlessMs = Math.min(HARMLESS_DELAY * this.#timeoutMs, (this.#heldAt - query.beganAt) / 4)
+    if (this.#succeededPlace > query.place) this.#release(query)
+    else this.#onOverload(this.#parts.now() - query.beganAt)
   }
 
   #release(query: OpenQuery): void {
@@ -137,25 +156,23 @@ export class QueryLimit {
   }
 
   #admit(): void {
-    const { version, load } = this.#waiting
-    while (version.size + load.size > 0) {
+    for (const [waiter, timeout] of this.#waiting) {
       if (this.#open + this.#stale + 1 > this.#limit && !this.#mayPass()) return
-      const name = version.size > 0 ? 'version' : 'load'
-      const [waiter, timeout] = this.#waiting[name].entries().next().value as [Waiter, Timer]
-      this.#waiting[name].delete(waiter)
+      this.#waiting.delete(waiter)
       timeout.cancel()
-      waiter.begin(this.begin(name))
+      waiter.begin(this.begin())
     }
   }
 
   /** Queries that never settle must not keep the bound full. */
   #mayPass(): boolean {
-    this.#heldAt = this.#now()
+    const { now, timeouts, timeoutMs } = this.#parts
+    this.#heldAt = now()
     const leftMs = this.#activeAt + this.#pauseMs - this.#heldAt
-    if (leftMs <= 0) this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_WAIT * this.#timeoutMs)
+    if (leftMs <= 0) this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_WAIT * timeoutMs)
     else if (!this.#isPausing) {
       this.#isPausing = true
-      this.#timeouts.start(Math.ceil(leftMs), () => {
+      timeouts.start(Math.ceil(leftMs), () => {
         this.#isPausing = false
         this.#admit()
       })
