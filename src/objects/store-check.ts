@@ -34,8 +34,8 @@ export class StoreCheck<State extends object> {
   /** That batch was just saved. It rejects the calls that have met a mistake, and never throws. */
   async run(copy: Copy<State>, batch: Batch<State>, mayReload: boolean): Promise<void> {
     const saved = copy.loaded as Loaded<State>
-    const toRestore = partsOf(saved.state).filter(({ value }) => classOf(value) !== undefined)
     try {
+      const toRestore = partsOf(saved.state).filter(({ value }) => classOf(value) !== undefined)
       const untested = [...batch.keys()].filter(({ job }) => job.check?.restores !== 'yes')
       if (!this.#isSaveTested) {
         this.#isSaveTested = true
