@@ -37,24 +37,34 @@ export const outcome = (call) =>
     (error) => ({ error }),
   )
 
+export const errorsOf = (results) => results.flatMap(({ error }) => error ?? [])
+
+export const range = (length) => Array.from({ length }, (_, index) => index)
+
+/** For `sim.call`: adds these items at once. */
+export const addAll = (items) => (own) => Promise.all(items.map((item) => outcome(own.add('k', item))))
+
+/** A script that passes on the library, and that a mutant fails. */
+export type Guarantee = (start: typeof startLists) => Promise<void>
+
 /**
- * Needs `answersNode()`. `settings(table, name)` adds to a member's options of `createObjects`, and with false the member
- * has no objects. `methods(objects)` adds to `add` and `all`. The other fields go to `startMembers`.
+ * Needs `answersNode()`. `settings(table, name, cluster)` adds to a member's options of `createObjects`, and with false the member
+ * has no objects. `methods(objects, name)` adds to `add` and `all`. The other fields go to `startMembers`.
  */
 export async function startLists({
-  settings = (_table, _name) => ({}),
-  methods = (_objects) => ({}),
+  settings = (_table, _name, _cluster) => ({}),
+  methods = (_objects, _name) => ({}),
   create = createObjects,
   ...rest
 } = {}) {
   const table = new Table()
   const { load, save, version } = table
   function service({ cluster, name }) {
-    const own = settings(table, name)
+    const own = settings(table, name, cluster)
     if (own === false) return {}
     const objects = create(cluster, 'list', { load, save, version, ...own })
     const add = objects.write('add', (list, item) => list.push(item))
-    return { add, all: objects.read('all', (list) => list), ...methods(objects) }
+    return { add, all: objects.read('all', (list) => list), ...methods(objects, name) }
   }
   const { sim, names, members } = await startMembers({ service, ...rest })
   const ownerOf = (key = 'k') => ownersOf(sim.cluster(sim.running[0]).members(), key)[0].name

@@ -77,6 +77,7 @@ describe('The input', () => {
   it.each([
     ['a key that is a number', [7], 'ROLLCALL_OPTIONS', 'must be a string'],
     ['a key that is too long', ['k'.repeat(1025)], 'ROLLCALL_OPTIONS', 'at most 1024 characters'],
+    ['a key with a lone surrogate', ['k\uD800'], 'ROLLCALL_OPTIONS', 'toWellFormed()'],
     ['a third argument', ['k', 'ada', 'bob'], 'ROLLCALL_OPTIONS', 'no further argument'],
     ['a Map', ['k', { scores: new Map() }], 'ROLLCALL_MESSAGE', 'input.scores is of class Map'],
     ['too many bytes', ['k', new Uint8Array(2 << 20)], 'ROLLCALL_MESSAGE', 'too large'],

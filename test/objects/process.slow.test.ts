@@ -23,6 +23,64 @@ it('A leave unloads the objects and lets the process end, and nothing listens fo
   expect(stdout).toBe('unloads k\n')
 })
 
+/** Prints what the program prints, which has a heap of 64 MiB. */
+async function inSmallHeap(load, program) {
+  assertFreshBuild()
+  const source = `
+    import { setImmediate as turn } from 'node:timers/promises'
+    import { Cluster } from 'rollcall'
+    import { createObjects } from 'rollcall/objects'
+    const cluster = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 })
+    const store = { load: () => turn({ state: ${load}, version: '1' }), save: async () => false, version: async () => '1' }
+    const read = createObjects(cluster, 'list', store).read('read', () => {})
+    await cluster.start()
+    ${program}
+    console.log(cluster.stats().objectsByKind.list.loads)
+    await cluster.leave()`
+  const args = ['--max-old-space-size=64', '--max-semi-space-size=4', '--input-type=module', '--eval', source]
+  return (await promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: 100_000 })).stdout
+}
+
+it.each([
+  ['plain data', 'Array(65_536).fill(0.5)'],
+  ['a class', 'new (class { #hidden = Array(65_536).fill(0.5) })()'],
+])('Idle objects of %s do not fill the heap', async (_, load) => {
+  expect(await inSmallHeap(load, 'for (let key = 0; key < 400; key++) await read(`k${key}`)')).toBe('400\n')
+})
+
+it('Small objects stay when the service’s own data fills the heap', async () => {
+  const program = `for (let count = 0; count < 2000; count++) {
+    if (count === 200) globalThis.own = Array.from({ length: 40 }, () => Array(131_072).fill(0.5))
+    await read('k' + (count % 100))
+  }`
+  expect(await inSmallHeap('{ players: [] }', program)).toBe('100\n')
+})
+
+it('Slow writes that wait for one key let the event loop run', async () => {
+  assertFreshBuild()
+  const program = `
+    import { setTimeout as sleep } from 'node:timers/promises'
+    import { Cluster } from 'rollcall'
+    import { createObjects } from 'rollcall/objects'
+    const cluster = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 })
+    let version, unsaved = 0, most = 0
+    const work = createObjects(cluster, 'job', {
+      load: () => sleep(100, { state: {}, version }),
+      save: (key, state, change) => sleep(1, (unsaved = 0)).then(() => change.expected === version && !!(version = change.version)),
+      version: async () => version,
+      timeoutMs: 60_000,
+    }).write('work', () => {
+      most = Math.max(most, ++unsaved)
+      for (const until = performance.now() + 5; performance.now() < until; );
+    })
+    await cluster.start()
+    await Promise.all(Array.from({ length: 10 }, () => work('k')))
+    console.log(most)
+    await cluster.leave()`
+  const args = ['--input-type=module', '--eval', program]
+  expect((await promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: 100_000 })).stdout).toBe('1\n')
+})
+
 it('The main import does not load objects', () => {
   assertFreshBuild()
   expect(read('dist/src/library.js')).not.toContain('OBJECT_MAYBE_SAVED')

@@ -1,0 +1,152 @@
+/** Objects recover from an overloaded database, and make room in a full heap. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect } from 'vitest'
+import { errorsOf, type Guarantee, outcome, range } from './lists.ts'
+
+/** One connection, for which queries wait in turn. The client gives up one that has waited for `patienceMs`. */
+function connection(patienceMs) {
+  let turn = Promise.resolve()
+  return (ms) =>
+    new Promise((resolve, reject) => {
+      let isDropped = false
+      const drop = () => ((isDropped = true), reject(new Error('timeout exceeded when trying to connect')))
+      const timer = patienceMs && setTimeout(drop, patienceMs)
+      turn = turn.then(() => (clearTimeout(timer), isDropped || sleep(ms).then(resolve)))
+    })
+}
+
+/** A cold start of 100 keys, whose loads take 25 s together. Each user awaits a write, and then thinks. */
+async function coldStart(start, patienceMs) {
+  const query = connection(patienceMs)
+  const settings = (table) => ({
+    load: (key) => query(250).then(() => table.load(key)),
+    save: (...args) => query(2).then(() => table.save(...args)),
+  })
+  const { sim, names } = await start({ members: 1, settings })
+  const [healthyAt, endsAt] = [sim.now + 70_000, sim.now + 80_000]
+  const results = []
+  async function user({ add }, key) {
+    while (sim.now < endsAt) {
+      const result = await outcome(add(key, 0))
+      if (sim.now > healthyAt) results.push(result)
+      await sleep(2000 + 4000 * Math.random())
+    }
+  }
+  await sim.call(names[0], (own) => range(100).forEach((key) => void user(own, `k${key}`)))
+  await sim.run(90_000)
+  expect(errorsOf(results)).toEqual([])
+  expect(results.length).toBeGreaterThan(200)
+}
+
+/** Each query takes 200 ms, however many are open. Those that `hangs` selects never settle. */
+async function startRemote(start, hangs) {
+  const settings = (table) => ({
+    load: (key) => (hangs(key) ? new Promise(() => {}) : sleep(200).then(() => table.load(key))),
+  })
+  const { sim, names } = await start({ members: 1, settings })
+  let next = 0
+  /** Reads so many new keys at once. */
+  async function burst(count) {
+    const began = sim.now
+    const results = await sim.call(names[0], ({ all }) =>
+      Promise.all(range(count).map(() => outcome(all(`k${next++}`)))),
+    )
+    return { errors: errorsOf(results), tookMs: sim.now - began }
+  }
+  return { sim, names, burst }
+}
+
+/** A heap of 1 MB, in which each loaded key takes `bytesOf(key)` until the next collection. */
+async function startHeap(start, bytesOf) {
+  const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0 }
+  const used = () => heap.own + heap.garbage + [...heap.open].reduce((sum, key) => sum + bytesOf(key), 0)
+  function settings(_table, _name, cluster) {
+    cluster.objectsSupport.surroundings.heap = () => {
+      if (used() > 800_000) heap.garbage = 0
+      return { usedBytes: used(), limitBytes: 1_000_000 }
+    }
+    return {
+      async load(key) {
+        heap.open.add(key)
+        heap.peak = Math.max(heap.peak, used())
+        return { state: ['x'.repeat(bytesOf(key))] }
+      },
+      unload: (key) => (heap.open.delete(key), (heap.garbage += bytesOf(key))),
+    }
+  }
+  const methods = (objects) => ({ size: objects.read('size', (list) => list.length) })
+  const { sim, names, stats } = await start({ members: 1, settings, methods })
+  const read = (keys) =>
+    sim.call(names[0], async ({ size }) => {
+      for (const key of keys) await size(key)
+    })
+  return { sim, heap, read, loads: () => stats(names[0]).loads }
+}
+
+export const RECOVERY = {
+  'calls succeed again after an overload': (start) => coldStart(start, undefined),
+
+  'calls succeed again after an overload in which the client times out': (start) => coldStart(start, 4000),
+
+  async 'queries that never settle block no later ones'(start) {
+    let isBroken = true
+    const { burst } = await startRemote(start, () => isBroken)
+    await burst(50)
+    await burst(1)
+    isBroken = false
+    expect((await burst(1)).errors).toEqual([])
+    expect((await burst(200)).errors).toEqual([])
+  },
+
+  async 'a call that finds no room for its load fails safely'(start) {
+    const { burst } = await startRemote(start, () => true)
+    await burst(1)
+    const { errors } = await burst(20)
+    const error = { remote: { code: 'OBJECT_NOT_LOADED' }, mayHaveRun: false }
+    expect(errors).toMatchObject(range(20).map(() => error))
+  },
+
+  async 'one hung query slows no other'(start) {
+    const { sim, names, burst } = await startRemote(start, (key) => key === 'locked')
+    const locked = outcome(sim.service(names[0]).all('locked'))
+    await burst(1)
+    await sim.settle(locked)
+    expect((await burst(100)).tookMs).toBeLessThan(300)
+  },
+
+  async 'the bound is lifted after a quiet time'(start) {
+    const { sim, burst } = await startRemote(start, (key) => key === 'k0')
+    await burst(1)
+    await sim.run(31_000)
+    expect((await burst(100)).tookMs).toBeLessThan(300)
+  },
+
+  async 'the least recently used objects make room in the heap'(start) {
+    const { heap, read } = await startHeap(start, () => 20_000)
+    await read(range(200).flatMap((index) => ['hot', `k${index}`]))
+    expect(heap.peak).toBeLessThanOrEqual(820_000)
+    expect([...heap.open]).toEqual([
+      'hot',
+      ...range(heap.open.size - 1).map((index) => `k${201 - heap.open.size + index}`),
+    ])
+    expect(heap.open.size).toBeGreaterThan(5)
+  },
+
+  async 'the service’s own data displaces no small object'(start) {
+    const { sim, heap, read, loads } = await startHeap(start, () => 100)
+    const keys = range(50).map((index) => `k${index}`)
+    await read(keys)
+    heap.own = 790_000
+    await sim.run(1500)
+    await read(keys)
+    expect(loads()).toBe(50)
+  },
+
+  async 'one large object stays loaded'(start) {
+    const { sim, read, loads } = await startHeap(start, (key) => (key === 'large' ? 650_000 : 10))
+    await read(['small', 'large', 'large'])
+    await sim.run(1500)
+    await read(['large'])
+    expect(loads()).toBe(2)
+  },
+} satisfies Record<string, Guarantee>
