@@ -59,19 +59,6 @@ const FROM_RUNNING = {
     cluster.once('update', () => (void cluster.leave(), act()))
     void target.setMetadata('changed')
   },
-  async lingering({ town, cluster, target, act }) {
-    const finishes = []
-    const hang = target.method('hang')
-    cluster.method('hang').handle(() => new Promise((resolve) => finishes.push(resolve)))
-    hang.call('subject', 'accepted').catch(() => {})
-    void cluster.leave()
-    await town.run(100)
-    hang.call('subject', 'late').catch(() => {})
-    await town.run(100)
-    finishes[0]()
-    await town.run(1100)
-    act()
-  },
   leaving({ cluster, act }) {
     void cluster.leave()
     act()
@@ -175,6 +162,7 @@ async function outcomeIn(phase, call) {
   return town.settled(outcome)
 }
 
+/** `timers.slow.test.ts` tells `refuses` from `throws`. */
 describe.each(Object.entries(OUTCOMES))('In the phase %s,', (phase, row) => {
   const cells = row.flatMap((outcome, column) =>
     Object.entries(COLUMNS[column]).map(([name, call]) => [name, outcome, call]),
