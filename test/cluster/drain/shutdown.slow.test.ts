@@ -1,5 +1,11 @@
 /** `leaveOn` and `onShutdown` in real processes. The simulator's tests have the cases that take long. */
 import { once } from 'node:events'
+import http from 'node:http'
+import http2 from 'node:http2'
+import https from 'node:https'
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { ordinaryOptions, podName } from '../../ordinary.ts'
@@ -9,10 +15,12 @@ import { storyOf } from './support.ts'
 
 const BUILD = new URL('../../../dist/src/index.js', import.meta.url).href
 const [CALLER, WORKER] = [podName(0), podName(1)]
+/** TLS without a certificate. */
+const PSK = { ciphers: 'PSK+HIGH', maxVersion: 'TLSv1.2' }
 const local = (name) => ({ ...ordinaryOptions(name), name, host: '127.0.0.1', port: 0 })
 
 /** Runs `code` with an unstarted `cluster`. There, `next()` resolves at the test's next `proceed()`. */
-async function startWorker(code, { onShutdown = 'undefined', ...options } = {}) {
+async function startWorker(code, { onShutdown = 'undefined', prelude = '', ...options } = {}) {
   const caller = new Cluster(local(CALLER)).on('warning', () => {})
   onTestFinished(() => caller.close())
   await caller.start()
@@ -23,6 +31,7 @@ async function startWorker(code, { onShutdown = 'undefined', ...options } = {}) 
     import { setTimeout as sleep } from 'node:timers/promises'
     import { Cluster } from '${BUILD}'
     const next = () => once(process.stdin, 'data')
+    ${prelude}
     const cluster = new Cluster({ ...${JSON.stringify(all)}, onShutdown: ${onShutdown} })
     ${code}`
   const child = launch(process.execPath, ['--input-type=module', '--eval', program], {})
@@ -100,6 +109,81 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
     expect(await end()).toEqual({ status: 'SIGTERM', lines: ['called', 'answered', 'closed'] })
   })
 
+  describe('finishes the connections of a closed server', () => {
+    /** The server accepts its connection before the cluster exists. Its handler awaits `slowly()`, which calls a peer. */
+    async function stopServer(create, request) {
+      const prelude = `
+        const [net, http, https, http2] = ['net', 'http', 'https', 'http2'].map(process.getBuiltinModule)
+        const secure = ${JSON.stringify(PSK)}
+        secure.pskCallback = () => Buffer.alloc(32, 1)
+        async function slowly() {
+          console.log('accepted')
+          await next()
+          return cluster.method('price').call('${CALLER}', 0)
+        }
+        const reply = async (_request, response) => response.end(await slowly())
+        const server = ${create}.listen(0, '127.0.0.1', () => console.log(server.address().port))
+        await once(server, 'connection')`
+      const onShutdown = '() => server.close()'
+      const worker = await startWorker(`await cluster.start(); console.log('up')`, { onShutdown, prelude })
+      worker.caller.method('price').handle(() => 'price')
+      await worker.printed('\n')
+      const reply = request(parseInt(worker.output.stdout))
+      for (const line of ['accepted', 'up']) await worker.printed(line)
+      worker.child.kill('SIGTERM')
+      await worker.until(() => worker.story.includes('leaving'))
+      worker.proceed()
+      const [answer, { status }] = await Promise.all([reply, worker.end()])
+      expect([status, worker.output.stderr]).toEqual([0, ''])
+      return answer
+    }
+
+    const host = '127.0.0.1'
+    const secure = {
+      ...PSK,
+      pskCallback: () => ({ psk: Buffer.alloc(32, 1), identity: 'test' }),
+      checkServerIdentity: () => undefined,
+    }
+    const responseOf = async (request) => (await once(request, 'response'))[0]
+    const overHttp = (port) => responseOf(http.get({ host, port, agent: new http.Agent({ keepAlive: true }) }))
+    const overHttps = (port) =>
+      responseOf(https.get({ host, port, agent: new https.Agent({ ...secure, keepAlive: true }) }))
+    const KEEP_ALIVE = 'keepAliveTimeout: 65_000'
+
+    it.each([
+      ['http', `http.createServer({ ${KEEP_ALIVE} }, reply)`, (port) => overHttp(port).then(text)],
+      ['https', `https.createServer({ ...secure, ${KEEP_ALIVE} }, reply)`, (port) => overHttps(port).then(text)],
+      ['http2', 'http2.createServer(reply)', (port) => text(http2.connect(`http://${host}:${port}`).request())],
+      [
+        'http2 with an HTTP/1 client',
+        'http2.createSecureServer({ ...secure, allowHTTP1: true }, reply)',
+        (port) => overHttps(port).then(text),
+      ],
+      ['net', 'net.createServer(async (socket) => socket.end(await slowly()))', (port) => text(connect(port, host))],
+      [
+        'http, after an upgrade',
+        `http.createServer().on('upgrade', async (_request, socket) => socket.resume().end(await slowly()))`,
+        (port) => {
+          const socket = connect(port, host)
+          socket.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: test\r\n\r\n')
+          return text(socket)
+        },
+      ],
+    ])('of %s', async (_kind, create, request) => {
+      expect(await stopServer(create, request)).toBe('price')
+    })
+
+    it('and sends all of a large reply to a slow client', async () => {
+      const create = `http.createServer(async (_request, response) => response.end((await slowly()).repeat(6e6)))`
+      async function slowClient(port) {
+        const response = await overHttp(port)
+        await sleep(1000)
+        return (await text(response)).length
+      }
+      expect(await stopServer(create, slowClient)).toBe(30e6)
+    })
+  })
+
   describe('that is repeated', () => {
     async function signalTwice(signal) {
       const onShutdown = `async () => { console.log('finishing'); await next(); console.log('finished') }`
@@ -114,7 +198,7 @@ describe.runIf(HAS_SIGNALS)('A signal of leaveOn', () => {
     it('does not cut the hook short if it is SIGTERM', async () => {
       const { caller, story, proceed, end } = await signalTwice('SIGTERM')
       await caller.waitFor(WORKER)
-      await new Promise((resolve) => setTimeout(resolve, 300))
+      await sleep(300)
       expect(story).toEqual(['join'])
       proceed()
       expect(await end()).toEqual({ status: 0, lines: ['up', 'finishing', 'finished'] })
