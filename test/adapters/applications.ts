@@ -14,7 +14,7 @@ export const APPLICATIONS = {
       app.addHook('onReady', async () => { await pause('initialising') })
       app.get('/', async () => app.cluster.state)
       app.get('/slow', () => pause('handling').then(() => app.cluster.state))
-      process.once('SIGUSR2', () => app.close())
+      process.once('SIGUSR2', () => app.cluster.leave())
     }`,
   'app.cjs': `${PAUSE}
     const app = (module.exports = require('express')())

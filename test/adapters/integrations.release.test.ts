@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { Cluster } from '../../src/index.ts'
 import { runRolloutTest } from '../examples/http-rollout.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
+import { behindBalancer } from '../programs/rollouts/services.ts'
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
@@ -149,12 +150,13 @@ describe.each([
     const slow = request('/slow')
     await once(child, 'message')
     child.kill('SIGTERM')
-    expect((await once(peer, 'update'))[0].metadata).toEqual({ draining: true })
+    const announced = status === 0 ? { leaving: true } : { metadata: { draining: true } }
+    expect((await once(peer, 'update'))[0]).toMatchObject(announced)
     child.kill('SIGTERM') // a repeat is ignored
     await refusal(request)
     const left = once(peer, 'leave')
     child.send('drained')
-    expect(await slow).toBe('running')
+    expect(await slow).toBe(status === 0 ? 'leaving' : 'running')
     expect((await left)[1]).toBe('left')
     expect(await ended).toEqual({ status, errors: '' })
   })
@@ -184,16 +186,6 @@ describe.each([
     child.send('drained')
     expect((await once(peer, 'leave'))[1]).toBe('left')
     expect(await ended).toEqual({ status, errors: '' })
-  })
-
-  it('keeps serving while it waits for the load balancer', async () => {
-    const { peer, child, request } = await launch(program, { DRAIN_MS: '60000' })
-    child.send('continue')
-    await once(peer, 'join')
-    await expect.poll(() => request('/'), { timeout: 20_000 }).toBe('running')
-    child.kill('SIGTERM')
-    await peer.waitFor((members) => members.some(({ metadata }) => metadata?.draining))
-    expect(await request('/')).toBe('running')
   })
 
   it('shuts down cleanly on SIGTERM while it waits for a seed', async () => {
@@ -229,6 +221,16 @@ describe.each([
   })
 })
 
+it('the NestJS recipe keeps serving while it waits for the load balancer', { timeout: 30_000 }, async () => {
+  const { peer, child, request } = await launch('main.js', { DRAIN_MS: '60000' })
+  child.send('continue')
+  await once(peer, 'join')
+  await expect.poll(() => request('/'), { timeout: 20_000 }).toBe('running')
+  child.kill('SIGTERM')
+  await peer.waitFor((members) => members.some(({ metadata }) => metadata?.draining))
+  expect(await request('/')).toBe('running')
+})
+
 it('the NestJS recipe does not drain a member that a test never started', { timeout: 60_000 }, async () => {
   const source = `process.env.DRAIN_MS = '3600000'
     const { ClusterService } = await import('./cluster.service.js')
@@ -239,7 +241,7 @@ it('the NestJS recipe does not drain a member that a test never started', { time
   expect(await project.program('unstarted.mjs', source)).toBe('closed')
 })
 
-it('the Fastify recipe leaves when the application calls close()', { timeout: 30_000 }, async () => {
+it('the Fastify recipe ends when the application calls leave()', { timeout: 30_000 }, async () => {
   const { peer, child, ended } = await launch('fastify.mjs')
   child.send('continue')
   await once(peer, 'join')
@@ -248,14 +250,14 @@ it('the Fastify recipe leaves when the application calls close()', { timeout: 30
   expect(await ended).toEqual({ status: 0, errors: '' })
 })
 
-it("the Fastify recipe passes the manual's deployment test with stock routes", () => {
+it("the Fastify recipe passes the manual's deployment test with stock routes and the steps for a balancer", () => {
   const routes = `async function routes(app) {
     const isReady = () => app.cluster.state === 'running' && !app.cluster.self.metadata.draining
     app.get('/ready', (_, reply) => reply.code(isReady() ? 200 : 503).send())
     app.all('/:item', async () => 'ok')
   }
   Object.assign(process.env, { HOST: '0.0.0.0', HTTP_PORT: '8080' })`
-  const service = read('examples/integrations/fastify.mjs').replace(/^import routes .*/m, routes)
+  const service = behindBalancer(read('examples/integrations/fastify.mjs')).replace(/^import routes .*/m, routes)
   const { status, stderr } = runRolloutTest(service, { project: project.folder, runs: 4 })
   expect(status, stderr).toBe(0)
 })

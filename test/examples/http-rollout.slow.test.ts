@@ -28,12 +28,8 @@ describe('The deployment test passes', () => {
     expectPass(runRolloutTest(RECIPE, { test, seed: 2, runs: 1 }))
   })
 
-  it.runIf(IS_FULL)('a plain server.close() with slow responses, which health checks do not hold open', () => {
-    const service = edited(
-      RECIPE,
-      [/.*'connection', 'close'.*/, ''],
-      ['response.end(answer)', 'setTimeout(() => response.end(answer), 4130)'],
-    )
+  it.runIf(IS_FULL)('the recipe with slow responses, which health checks do not hold open', () => {
+    const service = edited(RECIPE, ['response.end(answer)', 'setTimeout(() => response.end(answer), 4130)'])
     expectPass(runRolloutTest(service, { runs: 2 }))
   })
 })
@@ -60,9 +56,9 @@ describe('The deployment test fails a service that', () => {
     [
       'waits for the balancer to close its idle connections',
       /Property failed.*m\d.*grace period/,
-      [/.*'connection', 'close'.*/, ''],
-      [/.*closeAllConnections.*/, ''],
-      ['createServer(', 'createServer({ keepAliveTimeout: 72_000 }, '],
+      [/.*leaveOn.*\n.*onShutdown,\n/, ''],
+      [/$/, `process.once('SIGTERM', onShutdown)`],
+      ['server.close()', 'server.close(() => cluster.leave())'],
     ],
   ])('%s', ([, failure, ...edits]) => {
     expect(runRolloutTest(edited(RECIPE, ...edits)).stderr).toMatch(failure)

@@ -70,7 +70,7 @@ describe('The documented order loses no request', LIMIT, () => {
 /** The service with the numbered steps of its shutdown in another order. Step 4 is an explicit leave. */
 function reordered(order) {
   const source = read('examples/guide/shutdown.mjs')
-  const steps = source.match(/^(?:.*closeAllConnections.*\n)?.* \/\/ \d\. \w+\n/gm)
+  const steps = source.match(/^.* \/\/ \d\. \w+\n/gm)
   expect(steps).toHaveLength(3)
   return source.replace(steps.join(''), order.map((number) => steps[number - 1] ?? 'await cluster.leave()\n').join(''))
 }

@@ -4,18 +4,18 @@
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cpSync, symlinkSync } from 'node:fs'
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { output, Project } from '../../package/packed.ts'
 import { launchNode, nextMessage } from '../../processes/launch.ts'
-import { ROOT } from '../../repository.ts'
+import { read, ROOT } from '../../repository.ts'
 import { obstacle, removeOnSignal } from '../hosts/namespaces.ts'
 import { realVerdict } from './real.ts'
-import { SERVICES, type Verdict } from './services.ts'
+import { behindBalancer, SERVICES, type Verdict } from './services.ts'
 
 const FASTIFY = 'fastify@5.12.10'
-const EXAMPLES = ['guide/balancer.mjs', 'guide/shutdown.mjs', 'integrations/fastify.mjs']
+const EXAMPLES = ['guide/balancer.mjs', 'guide/shutdown.mjs']
 const SIMULATED = fileURLToPath(new URL('simulated.js', import.meta.url))
 
 async function install(folder: string): Promise<void> {
@@ -23,6 +23,7 @@ async function install(folder: string): Promise<void> {
   symlinkSync(ROOT, join(folder, 'node_modules/rollcall'))
   cpSync(join(ROOT, 'test/programs/rollouts/programs'), folder, { recursive: true })
   for (const path of EXAMPLES) cpSync(join(ROOT, 'examples', path), join(folder, basename(path)))
+  writeFileSync(join(folder, 'fastify.mjs'), behindBalancer(read('examples/integrations/fastify.mjs')))
 }
 
 function describe(reasons: readonly string[]): string {

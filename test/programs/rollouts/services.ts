@@ -1,4 +1,5 @@
 /** The services that are deployed, and what both kinds of rollout have in common. */
+import assert from 'node:assert/strict'
 import { ORDINARY_KEY, podName } from '../../ordinary.ts'
 
 export type Reason = 'lost requests' | 'stalled rollout' | 'failed stop' | 'peers see failed'
@@ -36,4 +37,17 @@ export const GRACE_MS = 30_000
 export function environmentOf(service: Service, host: string, seeds: readonly string[]): Record<string, string> {
   const NAME = podName(HOSTS.indexOf(host))
   return { NAME, ROLLCALL_SEEDS: seeds.join(), ROLLCALL_KEY: ORDINARY_KEY, ...service.env }
+}
+
+/** The Fastify recipe with the manual's steps for a load balancer. Its routes must fail `/ready` while it is `draining`. */
+export function behindBalancer(recipe: string): string {
+  const hook = 'onShutdown: () => app.server.close(),'
+  assert(recipe.includes(hook))
+  const steps = `metadata: { draining: false },
+    async onShutdown() {
+      await cluster.updateMetadata({ draining: true })
+      await new Promise((resolve) => setTimeout(resolve, 8000))
+      app.server.close()
+    },`
+  return recipe.replace(hook, steps)
 }
