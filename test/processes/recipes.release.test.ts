@@ -56,7 +56,7 @@ beforeAll(async () => {
   const flags = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
   await output(project.folder, 'npm', 'install', ...flags, 'fastify@5.12.10', 'pg@8.23.1')
   symlinkSync(ROOT, join(project.folder, 'node_modules/rollcall'), 'junction')
-  cpSync(join(ROOT, 'test/processes/orders'), project.folder, { recursive: true })
+  cpSync(join(ROOT, 'test/processes/recipes'), project.folder, { recursive: true })
   rootOf(LAST_RELEASE)
 }, LIMIT_MS)
 
