@@ -1,6 +1,5 @@
 /** Correct programs that the tracking of open work must not harm. */
-import { describe, expect, it, vi } from 'vitest'
-import { Work } from '../../src/client/intake/work.ts'
+import { describe, expect, it } from 'vitest'
 import { range } from '../layers/topics/support.ts'
 import { startMembers, warningsOf } from '../support/members.ts'
 
@@ -8,16 +7,6 @@ const never = () => new Promise(() => {})
 const sleepIn = (sim, ms) => new Promise((resolve) => sim.at(sim.now + ms, resolve))
 
 describe('Promises that never settle', () => {
-  it('are forgotten once their callers have given up', async () => {
-    const { sim, members, names } = await startMembers()
-    members[1].method('poll').handle(never)
-    const poll = () => members[0].method('poll').call(names[1], 0, { timeoutMs: 300 })
-    await sim.settle(Promise.allSettled(range(2000).map(poll)))
-    using removals = vi.spyOn(Work.prototype, 'delete')
-    await sim.run(20_000)
-    expect(removals).toHaveBeenCalledTimes(2000)
-  })
-
   it('do not slow down the publisher of a subscriber that debounces', async () => {
     const { sim, members } = await startMembers()
     let count = 0
@@ -54,31 +43,6 @@ describe('Promises that never settle', () => {
     await sim.run(12_000)
     await sim.settle(members[1].leave())
     expect(done.at(-1)).toBe(15_000)
-  })
-
-  it('are not confused with a backlog that quick calls overtake', async () => {
-    const { sim, members } = await startMembers()
-    warningsOf(...members)
-    let [database, waiting, most] = [Promise.resolve(), 0, 0]
-    members[1].topic('rows').subscribe(async ([id]) => {
-      if (id % 2 === 0) return
-      most = Math.max(most, ++waiting)
-      await (database = database.then(() => sleepIn(sim, 100)))
-      waiting--
-    })
-    let isOver = false
-    const publishing = (async () => {
-      for (let id = 0; !isOver; id++) {
-        await members[0].topic('rows').publish([id, new Uint8Array(10_000)])
-        if (id % 10 === 0) await sleepIn(sim, 20)
-      }
-    })()
-    await sim.run(60_000)
-    isOver = true
-    await sim.settle(publishing)
-    // 16 MiB are about 1,500 of them.
-    expect(most).toBeGreaterThan(1024)
-    expect(most).toBeLessThan(1800)
   })
 })
 

@@ -66,6 +66,8 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   #check: Timer | undefined
   /** Counted in checks, so that a stall of this process adds little. */
   #stalledMs = 0
+  /** It grows for a handler whose calls take longer, so that one with `concurrency` gets the warning only once. */
+  #patienceMs = STALL_TIMEOUT_MS
 
   constructor(context: QueueContext<M>, { name, concurrency, overheadBytes, holds }: QueueOptions) {
     this.#context = context
@@ -91,7 +93,9 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     if (item.stage !== STAGE.late && !this.hasBacklog && this.#hasRoom) return this.begin(item, item.stage)
     this.#enqueue(item)
     if (isUrgent) this.#urgent = this.#late?.size ?? 0
-    if (this.#hasNext) this.#next()
+    if (!this.#hasNext) return
+    this.#next()
+    this.#feed()
   }
 
   /** The handler runs in a microtask at the earliest. */
@@ -182,6 +186,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     const mailbox = (this.hasBacklog ? this.#mailbox : this.#late) as Mailbox<Item>
     const entry = mailbox.shift() as Item | Gap
     if (mailbox === this.#late && this.#urgent > 0) this.#urgent--
+    if (this.#stalledMs > this.#patienceMs && this.concurrency < Infinity) this.#patienceMs = 2 * this.#stalledMs
     this.#stalledMs = 0
     if (!('payload' in entry)) entry.emit()
     else if (entry.stage !== STAGE.late || this.isRequest(entry)) this.begin(entry, entry.stage)
@@ -214,14 +219,14 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
       this.#check = this.hasBacklog ? this.#scheduleCheck() : undefined
       this.#stalledMs = this.hasBacklog ? this.#stalledMs + CHECK_MS : 0
       this.#feedInContext()
-      if (this.#stalledMs > STALL_TIMEOUT_MS) this.#warnOfStall()
+      if (this.#stalledMs > this.#patienceMs) this.#warnOfStall()
     }
     return this.#context.surroundings.timer(CHECK_MS, check, { unref: true })
   }
 
   #warnOfStall(): void {
     const reason = this.#pending < this.concurrency ? 'there is no memory for more' : 'that is its concurrency'
-    const problem = `messages have waited for ${this.#name} for ${STALL_TIMEOUT_MS / 1000} s, and none has begun`
+    const problem = `messages have waited for ${this.#name} for ${Math.floor(this.#stalledMs / 1000)} s, and none has begun`
     const state = `${this.#pending === 1 ? '1 call is' : `${this.#pending} calls are`} pending, and ${reason}`
     const remedy = 'find what the calls wait for, and give that a timeout'
     this.#context.warn(

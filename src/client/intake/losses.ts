@@ -85,8 +85,8 @@ export class Losses {
     )
   }
 
-  onUnhandled(name: string, why: keyof typeof UNHANDLED): void {
-    this.stats.unhandled++
+  onUnhandled(name: string, why: keyof typeof UNHANDLED, count: number = 1): void {
+    this.stats.unhandled += count
     const budget = why === 'full' || why === 'overflow' ? `. ${budgetText(this.#budget)}` : ''
     this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}${budget}`)
   }

@@ -8,8 +8,6 @@ import { outcomeOf, range, sleep, SMALL_SETUPS, startWorkers } from './support.t
 
 answersNode()
 
-const MIB = 1024 * 1024
-
 describe.each(SMALL_SETUPS)('A method that is handled on the line after start() (thread: $thread)', (setup) => {
   it.each(sample(range(20)))('gets the bursts of calls that came before, seed %i', async (seed) => {
     const calls: Promise<unknown>[] = []
@@ -56,21 +54,6 @@ describe.each(SMALL_SETUPS)('An async subscriber without concurrency (thread: $t
     void sim.service(names[0]).publish()
     return { sim, progress, warnings }
   }
-
-  it('slows its publisher down to its own pace', async () => {
-    const row = 'x'.repeat(100_000)
-    let [queue, pending, mostPending, saved] = [Promise.resolve(), 0, 0, 0]
-    async function save() {
-      mostPending = Math.max(mostPending, ++pending)
-      await (queue = queue.then(() => sleep(50)))
-      pending--
-      saved++
-    }
-    const { sim, progress, warnings } = await startPublisher(save, 350, () => row)
-    await sim.runUntil(() => saved === 350)
-    expect(mostPending * row.length).toBeLessThan(24 * MIB)
-    expect([progress.gaps, warnings]).toEqual([0, []])
-  })
 
   it('does not slow it down for many small messages that take long', async () => {
     const { sim, progress, warnings } = await startPublisher(() => sleep(60_000), 3000, Number, 2)

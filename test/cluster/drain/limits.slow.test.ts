@@ -28,13 +28,15 @@ describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
     expect(warnings).toMatchObject([{ code: 'ROLLCALL_TIMEOUT', message: expect.stringContaining('"poll"') }])
   })
 
-  it('does not wait for a handler whose caller gave up long ago', async () => {
+  it('waits for a handler whose caller gave up long ago, and names it if it never ends', async () => {
     const { sim, names, caller, worker, stop } = await startWorkers(setup)
+    const warnings = warningsOf(worker)
     worker.method('stuck').handle(never)
     const call = caller.method('stuck').call(names[1], 1, { timeoutMs: 1000 })
     expect(await sim.settle(outcomeOf(call))).toBe('ROLLCALL_TIMEOUT')
-    await sim.run(9000)
-    expect(await stop()).toBeLessThan(500)
+    await sim.run(60_000)
+    expect(await stop()).toBeGreaterThan(6900)
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('the method "stuck" (1)') }])
   })
 
   it.each([

@@ -98,6 +98,62 @@ const SCENES = {
     return { address: cluster.self.address }
   },
 
+  /** Its handler saves each row to a database that hangs until `recover` is called, is slow, or is not awaited. */
+  async store({ how, database }) {
+    const cluster = memberOf({ name: 'store' })
+    const queries = []
+    let [isHung, begun, mostPending, timer] = [database === 'hung', 0, 0, undefined]
+    const save = (row) =>
+      new Promise((resolve) => (mostPending = Math.max(mostPending, queries.push({ row, resolve }))))
+    setInterval(
+      () => isHung || queries.splice(0, database === 'slow' ? 10 : Infinity).map(({ resolve }) => resolve()),
+      20,
+    )
+    function debounce() {
+      clearTimeout(timer)
+      return new Promise((resolve) => (timer = setTimeout(resolve, 2000)))
+    }
+    const handle = (row) => (++begun % 10 === 0 ? Promise.resolve() : database === 'debounced' ? debounce() : save(row))
+    if (how === 'publish')
+      cluster
+        .topic('rows')
+        .on('gap', () => {})
+        .subscribe(handle)
+    else cluster.on('message', ({ data }) => handle(data))
+    cluster.method('recover').handle(() => void (isHung = false))
+    cluster.method('report').handle(() => report({ begun, mostPending }))
+    await cluster.start()
+    return { address: cluster.self.address }
+  },
+
+  /** Feeds the store as fast as it takes rows, or at that rate. After its recovery, it sends 100 more. */
+  async loader({ how, bytes, seconds, perSecond = Infinity }) {
+    const cluster = await join(['store'])
+    const call = (method) => cluster.method(method).call('store', null, { timeoutMs: 60_000 })
+    // A broadcast has at most 900 bytes. Small objects take far more than that once they are decoded.
+    const row = how === 'broadcast' ? range(800).map(() => ({})) : { text: 'x'.repeat(bytes) }
+    async function post() {
+      if (how === 'publish') await cluster.topic('rows').publish(row)
+      else if (how === 'broadcast') await cluster.broadcast(row)
+      else if (!cluster.send('store', row)) return sleep(10, false)
+      return true
+    }
+    const began = performance.now()
+    let [posted, postedAt, longestWaitMs] = [0, began, 0]
+    while (performance.now() < began + 1000 * seconds) {
+      if (posted > (perSecond * (performance.now() - began)) / 1000) await sleep(1)
+      else if (await post()) [posted, postedAt] = [posted + 1, performance.now()]
+      longestWaitMs = Math.max(longestWaitMs, performance.now() - postedAt)
+    }
+    const during = await call('report')
+    await call('recover')
+    await sleep(5000)
+    const { begun } = await call('report')
+    for (let count = 0; count < 100;) if (await post()) count++
+    await sleep(5000)
+    return { posted, longestWaitMs, during, begunAfterwards: (await call('report')).begun - begun }
+  },
+
   /** Overwhelms the receiver with rows, which are far larger once they are decoded. */
   async feeder({ how, count }) {
     const cluster = await join(['receiver'])

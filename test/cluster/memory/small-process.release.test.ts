@@ -1,20 +1,9 @@
 /** Real processes with little memory. A stub of `process.constrainedMemory()` stands for the container. */
-import { fileURLToPath } from 'node:url'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import { ordinaryOptions, podNames } from '../../ordinary.ts'
-import { kill, launch, nextMessage } from '../../processes/launch.ts'
+import { describe, expect, it } from 'vitest'
+import { podNames } from '../../ordinary.ts'
+import { play } from './play.ts'
 
-const SCRIPT = fileURLToPath(new URL('member.mjs', import.meta.url))
 const SMALL = { heapMiB: 128, containerMiB: 256 }
-
-async function play(scene, { heapMiB, seeds = [], thread, ...input }) {
-  const options = { ...ordinaryOptions(scene), seeds, thread }
-  const flags = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
-  const args = [...flags, SCRIPT, scene, JSON.stringify({ ...input, options })]
-  const child = launch(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
-  onTestFinished(() => kill(child))
-  return nextMessage(child)
-}
 
 async function besidePeers(count, workMs, scene, input) {
   const names = podNames(count)

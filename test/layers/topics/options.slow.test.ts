@@ -91,7 +91,10 @@ it('A handler that hangs delays its publisher for seconds only, and then gets a 
   const progress = publishing(world.topicOf('m0'), 3500)
   await world.sim.runUntil(() => progress.count === 3500, { withinMs: 8000 })
   await world.sim.run(1000)
-  expect(world.warnings).toEqual([expect.stringMatching(/^m1: messages from "m0" on the topic "t" are dropped/)])
+  expect(world.warnings).toEqual([
+    expect.stringMatching(/^m1: messages have waited for a handler on the topic "t" for 5 s/),
+    expect.stringMatching(/^m1: messages from "m0" on the topic "t" are dropped/),
+  ])
 
   resume()
   await world.sim.run(1000)
@@ -114,7 +117,8 @@ describe('Handlers that await the publish of a follow-up', () => {
     }
     for (const name of world.sim.hosts) publishing(world.topicOf(name), total)
     await world.sim.run(13_000)
-    return [...world.warnings]
+    // A queue that has not moved for 5 s has a warning whatever the cause.
+    return world.warnings.filter((warning) => !warning.includes('and none has begun'))
   }
 
   it.each(
@@ -134,7 +138,7 @@ describe('Handlers that await the publish of a follow-up', () => {
   it.each([
     ['only wait for a slow handler on another topic', { followUps: 'u' }],
     ['are slow, and others publish', { followUps: 'none', handlerMs: 7300 }],
-  ])('get no warning if they %s', async (_title, setup) => {
+  ])('get no warning of a deadlock if they %s', async (_title, setup) => {
     expect(await warningsOf(setup)).toEqual([])
   })
 })
@@ -167,21 +171,6 @@ it("local delivers a copy of this member's own messages, after publish() has ret
   await world.sim.run(1)
   expect([own, others]).toEqual([[['m0', { number: 1 }]], []])
 })
-
-it.each([
-  [5000, 20_000, [expect.stringMatching(/^m1: \d+ calls of a handler .* concurrency/)]],
-  [5000, 10, []],
-  [1, 20_000, []],
-])(
-  'Without options, handlers that take %i ms for %i bytes cause a warning only if they pile up',
-  async (ms, bytes, warnings) => {
-    await using world = await started()
-    world.topicOf('m1').subscribe(() => world.sleep(ms))
-    for (const _ of range(2000)) void world.topicOf('m0').publish(new Uint8Array(bytes))
-    await world.sim.run(6000)
-    expect(world.warnings).toEqual(warnings)
-  },
-)
 
 it.each([undefined, { concurrency: 1 }])(
   'A query builder that a handler returns runs once, with the options %j',

@@ -1,0 +1,201 @@
+/** Every handler that rollcall calls is work for a leave, and late messages do not depend on the word `async`. */
+import { describe, expect, it } from 'vitest'
+import { answersNode } from '../../sim/node/hosts.ts'
+import { warningsOf } from '../../support/members.ts'
+import { range, SAMPLED_SETUPS, SMALL_SETUPS, startWorkers } from './support.ts'
+
+answersNode()
+
+const sleepIn = (sim, ms) => new Promise((resolve) => sim.at(sim.now + ms, resolve))
+
+async function loop(items, isDue, body) {
+  for await (const item of items) if (isDue(item)) await body()
+}
+
+const onEvent = (event) => (on, work) => on.on(event, work)
+const inLoop = (type) => (on, work) => loop(on.events(), (event) => event.type === type, work)
+const send = ({ caller, names }) => caller.send(names[1], 1)
+const pause =
+  (ms) =>
+  ({ sim, names }) =>
+    sim.pause(names[2], ms)
+const crash = ({ sim, names }) => sim.crash(names[2])
+const fail = () => {
+  throw new Error('a bug')
+}
+
+/** What a warning calls it, how it is added, and what makes it run. */
+const HANDLERS = [
+  ['a handler of "join"', onEvent('join'), ({ sim }) => sim.add('newcomer')],
+  ['a handler of "leave"', onEvent('leave'), crash],
+  ['a handler of "update"', onEvent('update'), ({ caller }) => caller.setMetadata({ changed: true })],
+  ['a handler of "suspect"', onEvent('suspect'), pause(60_000)],
+  [
+    'a handler of "recover"',
+    onEvent('recover'),
+    ({ sim, names, worker }) => (sim.pause(names[2], 2000), worker.probe(names[2])),
+  ],
+  ['a handler of "warning"', (on, work) => on.once('warning', work), send],
+  ['a "message" handler', onEvent('message'), send],
+  ['a "message" handler', onEvent('message'), ({ caller }) => caller.broadcast(1)],
+  ['a handler of "change"', (on, work) => on.presence.on('change', work), ({ caller }) => caller.presence.set('a', 1)],
+  ['a handler of "holder"', (on, work) => on.lease('job', { voters: [on.self.name] }).on('holder', work), () => {}],
+  [
+    'a handler of "gap rows"',
+    (on, work) =>
+      on
+        .topic('rows')
+        .on('gap', work)
+        .subscribe(() => {}),
+    crash,
+  ],
+  [
+    'a handler on the topic "rows"',
+    (on, work) => on.topic('rows').subscribe(work),
+    ({ caller }) => caller.topic('rows').publish(1),
+  ],
+  [
+    'the method "job"',
+    (on, work) => on.method('job').handle(work),
+    ({ caller, names }) =>
+      caller
+        .method('job')
+        .call(names[1], 1, { timeoutMs: 10 })
+        .catch(() => {}),
+  ],
+  ['onHandlerError', (on) => on.on('message', fail), send],
+  ['a loop over events()', inLoop('leave'), crash],
+  ['a loop over events()', inLoop('message'), send],
+  ['a loop over settled()', (on, work) => loop(on.settled(), ({ left }) => left.length > 0, work), crash],
+]
+
+describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
+  /** Leaves as soon as the handler has begun a first call of that duration. */
+  async function leaveBeside(listen, trigger, durationMs) {
+    let state = 'waiting'
+    async function work() {
+      if (state !== 'waiting') return
+      state = 'begun'
+      await sleepIn(world.sim, durationMs)
+      state = await world.worker.method('sleep').call(world.names[0], 0)
+    }
+    const world = await startWorkers({ ...setup, options: () => ({ onHandlerError: work }) })
+    void listen(world.worker, work)
+    await world.sim.run(2000)
+    void trigger(world)
+    await world.sim.runUntil(() => state === 'begun', { withinMs: 30_000 })
+    const warnings = warningsOf(world.worker)
+    await world.sim.settle(world.worker.leave())
+    return { state, timeouts: warnings.filter(({ code }) => code === 'ROLLCALL_TIMEOUT') }
+  }
+
+  it.each(HANDLERS)('finishes %s, which can still call', async (_name, listen, trigger) => {
+    expect(await leaveBeside(listen, trigger, 3000)).toEqual({ state: 'done', timeouts: [] })
+  })
+
+  it.each(HANDLERS)('names %s that outlasts it', async (name, listen, trigger) => {
+    expect(await leaveBeside(listen, trigger, 1e6)).toMatchObject({
+      state: 'begun',
+      timeouts: [{ message: expect.stringContaining(`${name} (1)`) }],
+    })
+  })
+})
+
+/** How a handler is added, and how its messages are sent. */
+const FEEDS = {
+  'a subscriber': [(on, work) => on.topic('rows').subscribe(work), (by) => by.topic('rows').publish(1)],
+  'a handler of send()': [onEvent('message'), (by, to) => by.send(to, 1)],
+  'a handler of broadcasts': [onEvent('message'), (by) => by.broadcast(1)],
+  'a loop over send()': [inLoop('message'), (by, to) => by.send(to, 1)],
+  'a loop over broadcasts': [inLoop('message'), (by) => by.broadcast(1)],
+}
+
+describe.each(SAMPLED_SETUPS)('Late messages ($members members, thread: $thread)', (setup) => {
+  describe.each(Object.keys(FEEDS))('for %s', (kind) => {
+    const [listen, post] = FEEDS[kind]
+
+    async function startFed(durationMs, everyMs) {
+      const world = await startWorkers(setup)
+      const { sim, caller, worker, names } = world
+      const calls = { begun: 0, done: 0 }
+      void listen(worker, async () => {
+        calls.begun++
+        if (durationMs > 0) await sleepIn(sim, durationMs)
+        if (durationMs > 0) await worker.method('sleep').call(names[0], 0)
+        calls.done++
+      })
+      await sim.run(500)
+      const feed = (count) =>
+        range(count).forEach((index) => sim.at(sim.now + index * everyMs, () => void post(caller, names[1])))
+      return { ...world, calls, feed, warnings: warningsOf(worker) }
+    }
+
+    it('arrive while the drain has other work', async () => {
+      const { sim, names, worker, occupy, calls, feed } = await startFed(0, 20)
+      await occupy(names[1], 3000)
+      const left = worker.leave()
+      await sim.run(500)
+      feed(20)
+      await sim.settle(left)
+      expect(calls).toEqual({ begun: 20, done: 20 })
+    })
+
+    it('do not begin behind slow accepted calls, which would leave them no time', async () => {
+      const { sim, worker, stop, calls, feed, warnings } = await startFed(5000, 1000)
+      feed(8)
+      await sim.run(500)
+      expect(await stop()).toBeLessThan(5000)
+      expect(calls).toEqual({ begun: 1, done: 1 })
+      // One came at each of the five seconds.
+      const unhandled = kind.endsWith('send()') ? 5 : 0
+      expect(worker.stats().messaging.unhandled).toBe(unhandled)
+      expect(warnings.map(({ code }) => code)).toEqual(unhandled > 0 ? ['ROLLCALL_OVERFLOW'] : [])
+    })
+
+    it('that have begun delay the announcement, and so can still call', async () => {
+      const { sim, names, occupy, stop, calls, feed } = await startFed(300, 100)
+      await occupy(names[1], 1000)
+      sim.at(sim.now + 200, () => feed(30))
+      expect(await stop()).toBeLessThan(1500)
+      expect(calls.begun).toBeGreaterThan(1)
+      expect(calls.done).toBe(calls.begun)
+    })
+  })
+
+  it('do not hold their publisher', async () => {
+    const { sim, caller, worker } = await startWorkers(setup)
+    worker.topic('rows').subscribe(() => sleepIn(sim, 5000))
+    await sim.settle(caller.topic('rows').publish(1))
+    void worker.leave()
+    await sim.run(500)
+    const began = sim.now
+    for (const _ of range(50)) await sim.settle(caller.topic('rows').publish(new Uint8Array(10_000)))
+    expect(sim.now - began).toBeLessThan(1000)
+  })
+
+  it('reach a handler whose accepted call waits for an answer by send()', async () => {
+    const { sim, names, caller, worker, stop } = await startWorkers(setup)
+    const answer = Promise.withResolvers()
+    caller.on('message', ({ from }) => caller.send(from.name, 'answer'))
+    worker.on('message', async ({ from, data }) => {
+      if (data === 'answer') return answer.resolve()
+      await sleepIn(sim, 500)
+      worker.send(from.name, 'question')
+      await answer.promise
+    })
+    caller.send(names[1], 'job')
+    await sim.run(100)
+    expect(await stop()).toBeLessThan(1000)
+  })
+
+  it('do not delay an ask(), and are not overtaken by it', async () => {
+    const { sim, names, caller, worker } = await startWorkers(setup)
+    const seen = []
+    worker.on('message', ({ data, reply }) => (data === 'job' ? sleepIn(sim, 5000) : reply(seen.push(data))))
+    caller.send(names[1], 'job')
+    void worker.leave()
+    await sim.run(500)
+    caller.send(names[1], 'row')
+    expect(await sim.settle(caller.ask(names[1], 'flush'))).toBe(2)
+  })
+})
