@@ -227,6 +227,26 @@ it('A restart of a running member says who replaced it, and an added member when
   expect(titlesOf(sim)).toContain('6.370 s split m0 | m1 to m3')
 })
 
+it.each([
+  [
+    'is behind NAT',
+    0,
+    (sim) => (sim.addresses('m1', ['172.17.0.2']), sim.translate('m1', '198.18.0.2', { 7390: 7390 })),
+  ],
+  ['has changed its address', 1370, (sim) => sim.addresses('m1', ['100.64.0.7'])],
+])('A member that %s is followed like any other', async (_, atMs, move) => {
+  const options = (name) => (name === 'm1' && atMs === 0 ? { advertise: { host: '198.18.0.2' } } : {})
+  await using sim = observed({ seed: 1, members: 4, options })
+  if (atMs > 0) await sim.run(atMs)
+  move(sim)
+  await sim.run(30_000 - atMs)
+  sim.crash('m1')
+  await sim.run(20_000)
+  const removals = sim.removals.filter((one) => one.atMs > 30_000)
+  expect(removals).toHaveLength(3)
+  expectRemovals(lineOf(sim, 'm1 crashed'), removals)
+})
+
 it('A host that is down from the beginning has a line', async () => {
   await using sim = new Simulation({ seed: 1, members: 3 })
   sim.crash('m1')
