@@ -5,11 +5,12 @@
 import http from 'node:http'
 import https from 'node:https'
 import tls from 'node:tls'
-import { answer, type SimulatedNode } from '../answers.ts'
+import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { trackConnections } from './http-connections.ts'
-import { privateState } from '../private-state.ts'
+import { findSymbol, privateState } from '../private-state.ts'
 
 export function answerHttp(): void {
+  for (const { globalAgent } of [http, https]) hideRealProxy(globalAgent)
   // An agent keeps connections under a name: a process must not find those of another.
   answer(
     http.Agent.prototype,
@@ -30,6 +31,13 @@ export function answerHttp(): void {
       return original(...given)
     })
   }
+}
+
+/** With `NODE_USE_ENV_PROXY` in the test's own environment, Node's agents have the real machine's proxy. */
+function hideRealProxy(agent: http.Agent): void {
+  const key = findSymbol(agent, 'kProxyConfig')
+  const proxy: unknown = key && Reflect.get(agent, key)
+  if (key && proxy) Object.defineProperty(agent, key, { get: () => (presentNode() === undefined ? proxy : undefined) })
 }
 
 function suffixOf({ name, life }: SimulatedNode): string {

@@ -67,6 +67,17 @@ it('runs a program without the permission to start threads', async () => {
   expect(stdout.trim(), stderr).toBe('ran')
 })
 
+it("does not send a host's requests to the proxy of the test's machine", async () => {
+  const entry = `const http = require('http')
+    http.createServer((_, response) => response.end()).listen(80)
+    setTimeout(async () => {
+      const { status } = await fetch('http://m1')
+      http.get('http://m1', ({ statusCode }) => console.log(status, statusCode))
+    }, 100)`
+  const env = { NODE_USE_ENV_PROXY: '1', http_proxy: 'http://127.0.0.1:1', no_proxy: '', NO_PROXY: '' }
+  expect((await simulate({ 'entry.cjs': entry }, [], env)).stdout.trim()).toBe('200 200')
+})
+
 it("gives the remedy for pino's thread", async () => {
   const { stdout } = await simulate({ 'entry.cjs': `new (require('worker_threads').Worker)('', { eval: true })` })
   expect(stdout).toMatch(/used a real thread.*pino.*transport/)
