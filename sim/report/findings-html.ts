@@ -30,7 +30,7 @@ const REMOVALS: Readonly<Record<Verdict['reason'], readonly [verb: string, state
 export function findingsHtml(picture: Picture, fullMs: number): string {
   const entries = [
     ...picture.detections.map((one) => ({ ...one, ...new Finding(one, picture).line })),
-    ...picture.recoveries.map((one) => ({
+    ...(picture.memberCount === 0 ? [] : picture.recoveries).map((one) => ({
       ...one,
       title: `${ENDINGS[one.kind]} (${one.labels.join('; ')})`,
       text: recoveryText(one),
@@ -129,10 +129,10 @@ class Finding {
 
   #noFailure(): string {
     const { hasLoss, doubts } = this.#detection
-    if (doubts === undefined && !hasLoss) return `No member listed ${this.#anyOf(this.#band.hosts)}.`
     const { memberless, memberCount } = this.#picture
     const omitsEnded = doubts?.omitsEnded === true
     if (memberCount === 0) return ''
+    if (doubts === undefined && !hasLoss) return `No member listed ${this.#anyOf(this.#band.hosts)}.`
     if (MEASURES[this.#band.cause].follows === 'all' || (doubts !== undefined && hasLoss))
       return `No ${omitsEnded ? 'running ' : ''}member was declared failed.`
     const members = this.#band.named.filter((host) => !memberless.includes(host))

@@ -135,7 +135,7 @@ describe('A leave', () => {
     sim.leave('m0')
     await sim.run(2000)
     expect(findingsOf(sim)).toEqual([
-      '1.370 s m0 was told to leave. Its process still ran when the run ended, 2.0 s later. No member listed m0.',
+      '1.370 s m0 was told to leave. Its process still ran when the run ended, 2.0 s later.',
     ])
   })
 
