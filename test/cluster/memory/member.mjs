@@ -120,16 +120,20 @@ const SCENES = {
         .on('gap', () => {})
         .subscribe(handle)
     else cluster.on('message', ({ data }) => handle(data))
+    const stalled = new Promise((resolve) =>
+      cluster.on('warning', ({ message }) => message.includes('none has begun') && resolve()),
+    )
+    cluster.method('stalled').handle(() => stalled)
     cluster.method('recover').handle(() => void (isHung = false))
     cluster.method('report').handle(() => report({ begun, mostPending }))
     await cluster.start()
     return { address: cluster.self.address }
   },
 
-  /** Feeds the store as fast as it takes rows, or at that rate. After its recovery, it sends 100 more. */
-  async loader({ how, bytes, seconds, perSecond = Infinity }) {
+  /** Feeds the store as fast as it takes rows, or at that rate. After its recovery, it sends 100 more. With `fromStall`, the seconds count from the store's warning. */
+  async loader({ how, bytes, seconds, perSecond = Infinity, fromStall = false }) {
     const cluster = await join(['store'])
-    const call = (method) => cluster.method(method).call('store', null, { timeoutMs: 60_000 })
+    const call = (method) => cluster.method(method).call('store', null, { timeoutMs: 400_000 })
     // A broadcast has at most 900 bytes. Small objects take far more than that once they are decoded.
     const row = how === 'broadcast' ? range(800).map(() => ({})) : { text: 'x'.repeat(bytes) }
     async function post() {
@@ -140,7 +144,9 @@ const SCENES = {
     }
     const began = performance.now()
     let [posted, postedAt, longestWaitMs] = [0, began, 0]
-    while (performance.now() < began + 1000 * seconds) {
+    let until = fromStall ? Infinity : began + 1000 * seconds
+    if (fromStall) void call('stalled').then(() => (until = performance.now() + 1000 * seconds))
+    while (performance.now() < until) {
       if (posted > (perSecond * (performance.now() - began)) / 1000) await sleep(1)
       else if (await post()) [posted, postedAt] = [posted + 1, performance.now()]
       longestWaitMs = Math.max(longestWaitMs, performance.now() - postedAt)

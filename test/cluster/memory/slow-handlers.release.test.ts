@@ -19,7 +19,7 @@ it.for([
   async ([how, bytes], { annotate }) => {
     const { posted, during, begunAfterwards } = await load(
       { heapMiB: 128, database: 'hung' },
-      { how, bytes, seconds: IS_FULL ? 120 : 15 },
+      { how, bytes, fromStall: true, seconds: IS_FULL ? 120 : 2 },
     )
     await annotate(`${during.begun} of ${posted} began; ${during.peakMiB} MiB`)
     expect(during.begun).toBeLessThan(posted)
