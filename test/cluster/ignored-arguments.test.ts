@@ -8,6 +8,9 @@ const handler = () => {}
 const { signal } = new AbortController()
 
 const MISTAKES = {
+  'peers() takes no filter': (cluster) => cluster.peers({ role: 'db' }),
+  'members() takes no filter': (cluster) => cluster.members(({ state }) => state === 'alive'),
+  'departed() takes no filter': (cluster) => cluster.departed('api-1'),
   'send(name, data)': (cluster) => cluster.send('m1', 'paid', { id: 7 }),
   'broadcast(data)': (cluster) => cluster.broadcast('paid', undefined, 7),
   'setMetadata(metadata)': (cluster) => cluster.setMetadata('role', 'api'),
