@@ -12,12 +12,10 @@ const streams = new Set()
 export const warn = (error) => console.warn(error.message)
 export const cluster = new Cluster({ ...options, leaveOn: ['SIGTERM', 'SIGINT'], onShutdown }).on('warning', warn)
 
-// The objects need no step of their own: the leave finishes their calls.
-async function onShutdown() {
-  const closed = new Promise((resolve) => server.close(resolve))
+// The leave finishes the open requests and the calls of objects. Only the streams would never end.
+function onShutdown() {
+  server.close()
   for (const stream of streams) stream.destroy() // its client connects to another member
-  setTimeout(() => server.closeAllConnections(), 15_000).unref() // or a silent connection blocks the shutdown
-  await closed
 }
 
 /** `watch(id, send)` serves `GET /ID/events`. `handle(id, action, request)` serves the rest, with `[status, body]`. */
@@ -32,7 +30,6 @@ export async function serve({ watch, handle }) {
       return
     }
     const [status, body] = await handle(id, `${request.method} ${action}`, request).catch(failureOf)
-    if (!server.listening) response.setHeader('connection', 'close')
     response.writeHead(status).end(`${JSON.stringify(body)}\n`)
   })
   await cluster.start()

@@ -55,6 +55,22 @@ test('a move out of turn is refused, without a warning', async () => {
   assert.deepEqual([statuses, warnings], [[200, 200, 409, 200], []])
 })
 
+test('a stop answers an open request, and ends the streams, without a warning', async () => {
+  const { sim, others } = await start(rooms, 'lobby')
+  const [host, client] = others
+  const warnings = []
+  sim.cluster(host).on('warning', (warning) => warnings.push(warning))
+  const request = (path, method) => sim.call(client, () => fetch(`http://${host}:8080/lobby/${path}`, { method }))
+  await request('enter?player=ada', 'POST')
+  await request('events')
+  sim.pause('db', 1000)
+  const entering = request('enter?player=bob', 'POST')
+  await sim.run(300)
+  void sim.leave(host)
+  await sim.run(2000)
+  assert.deepEqual([(await entering).status, sim.running.includes(host), warnings], [200, false, []])
+})
+
 test('a document of over 1 MiB is read whole, while its snapshot is replaced and after a crash', async () => {
   const { sim, owner, others } = await start(documents, 'notes')
   const edit = (word) => sim.call(owner, (own) => own.documents.edit('notes', typed(word, 400_000)))
