@@ -48,7 +48,8 @@ cpSync(join(ROOT, 'test/sim/node/packages/programs'), project.folder, { recursiv
 for (const node of values.node ?? [process.execPath]) {
   console.log(`Node ${(await output(ROOT, node, '--version')).trim()}`)
   if (!values.short && positionals.length === 0) {
-    console.log(await output(project.folder, node, '--experimental-vm-modules', 'conformance.mjs'))
+    const compiler = import.meta.resolve('../../../../sim/node/modules/compile.js')
+    console.log(await output(project.folder, node, '--experimental-vm-modules', 'conformance.mjs', compiler))
   }
   for (const program of programs) {
     try {

@@ -9,17 +9,17 @@ import { output, pack, Project } from '../../../../package/packed.ts'
 import { ROOT } from '../../../../repository.ts'
 
 const PACKAGES = [
-  'better-sqlite3@13.2.0',
-  'chokidar@4.0.3',
+  'better-sqlite3@13.3.0',
+  'chokidar@6.0.1',
   'classic-level@3.0.0',
   'fs-extra@11.4.1',
   'libsql@0.5.29',
-  'lmdb@3.5.9',
+  'lmdb@3.5.12',
   'pino@10.4.0',
   'pino-pretty@13.2.0',
   'winston@3.19.0',
   'winston-daily-rotate-file@5.0.0',
-  'write-file-atomic@7.0.1',
+  'write-file-atomic@8.0.0',
 ]
 
 using project = new Project()

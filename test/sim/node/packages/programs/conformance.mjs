@@ -6,9 +6,8 @@ import { join } from 'node:path'
 import { compileFunction, SourceTextModule } from 'node:vm'
 import { Simulation } from 'rollcall/sim'
 
-const { compileCommonJs, compileModule } = await import(
-  new URL('modules/compile.js', import.meta.resolve('rollcall/sim/node'))
-)
+// The package has this module only inside a bundle, so the argument names the one of the repository's build.
+const { compileCommonJs, compileModule } = await import(process.argv[2])
 
 function attempt(compile) {
   try {
@@ -25,7 +24,7 @@ for (const path of files) {
   const file = { text: source, filename: path, origin: 'file' }
   if (attempt(() => compileFunction(source))) compileCommonJs(file)
   else {
-    const expected = attempt(() => new SourceTextModule(source).dependencySpecifiers)
+    const expected = attempt(() => new SourceTextModule(source).moduleRequests.map(({ specifier }) => specifier))
     if (expected)
       assert.deepEqual(new Set(compileModule(file).requests.map(({ specifier }) => specifier)), new Set(expected), path)
   }
