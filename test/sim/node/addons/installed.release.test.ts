@@ -8,9 +8,9 @@ import { collectWarnings } from '../warnings.ts'
 const PACKAGES = [
   'bcrypt@6.0.0',
   'sharp@0.35.6',
-  'better-sqlite3@13.2.0',
+  'better-sqlite3@13.3.0',
   'terminal-size@4.0.1',
-  '@sentry/node@11.27.0',
+  '@sentry/node@11.31.0',
 ]
 
 answersNode()

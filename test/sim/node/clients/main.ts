@@ -17,12 +17,12 @@ import { environmentWithCertificate } from '../tls/certificate.ts'
 
 const GRPC = ['@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1']
 const HTTPS = [
-  '@aws-sdk/client-s3@3.1200.0',
+  '@aws-sdk/client-s3@3.1203.0',
   'axios@1.23.0',
-  'openai@6.49.0',
+  'openai@7.83.0',
   'pg@8.23.1',
   'stripe@23.4.0',
-  'undici@7.30.5',
+  'undici@8.14.1',
   'ws@8.23.4',
 ]
 const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
