@@ -138,7 +138,7 @@ const CHECKS = {
     const report = readFileSync(counterexample.reportFile, 'utf8')
     assert.match(message, /m0 to redis: SADD orders <b> -> 1.*\n.*-- reset .* m0[^]*m0 to redis: SADD orders <b> -> 0/)
     assert.match(message, /m0: prints ordering/)
-    assert.match(report, /id="queries"[^]*m0 to redis: AUTH \(hidden\)[^]*m0 to redis: SADD orders &/)
+    assert.match(report, /id="queries"[^]*m0 to redis: HELLO 3 AUTH \(hidden\)[^]*m0 to redis: SADD orders &/)
     assert.doesNotMatch(message + report, /hunter2/)
   },
 }
