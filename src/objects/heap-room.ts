@@ -8,8 +8,11 @@ import type { HeapUse } from '../surroundings.ts'
 import type { Copy, Size } from './copy.ts'
 import { isWhole, outline } from './outline.ts'
 
-/** The share of the free heap that may fill, counted from its lowest use since the first load. At two thirds, a small heap collects all the time. */
+/** The share of the free heap that may fill, counted from its lowest use since the first call. */
 const THRESHOLD = 1 / 2
+/** V8 collects all the time unless about so much stays free, so a small heap has a lower threshold. */
+const HEADROOM_BYTES = 80 * 1024 * 1024
+const LOWEST_THRESHOLD = 2 / 5
 /** The heap must shrink, although sizes are only estimates. */
 const INTEREST = 2
 /** Growth is paid for in steps of this share of the heap. */
@@ -37,7 +40,7 @@ export class HeapRoom {
   *excess<State extends object>(idle: Iterable<Copy<State>>, count: number): Generator<Copy<State>> {
     const { usedBytes, limitBytes } = this.#heap()
     const used = usedBytes / limitBytes
-    this.#account(used)
+    this.#account(used, limitBytes)
     if (this.#owed <= 0) return
     const averageBytes = ((used - this.#lowest) * limitBytes) / count
     const until = this.#now() + SLICE_MS
@@ -56,9 +59,11 @@ export class HeapRoom {
     this.#owed = 0
   }
 
-  #account(used: number): void {
+  #account(used: number, limitBytes: number): void {
     this.#lowest = Math.min(this.#lowest, used)
-    const threshold = this.#lowest + THRESHOLD * (1 - this.#lowest)
+    const free = 1 - this.#lowest
+    const room = Math.max(LOWEST_THRESHOLD * free, Math.min(THRESHOLD * free, free - HEADROOM_BYTES / limitBytes))
+    const threshold = this.#lowest + room
     this.#paidUpTo = Math.max(threshold, Math.min(this.#paidUpTo, used))
     if (used <= threshold) this.#owed = 0
     if (used - this.#paidUpTo < STEP) return
