@@ -10,7 +10,7 @@ import { addressText, INCARNATION_LIMIT, type Message } from '../../src/protocol
 import { WireCodec } from '../../src/wire/codec.ts'
 import { claim, CODEC, NO_DIGEST, nonce, update } from '../protocol/support.ts'
 import { deferred, FakeSurroundings, outcome, settle, systemError, watchedSignal } from './fakes.ts'
-import { Town, withFeatures } from './virtual-clusters.ts'
+import { Town } from './virtual-clusters.ts'
 
 const [K1, K2] = [1, 2].map((byte) => Buffer.alloc(32, byte).toString('base64')) as [string, string]
 
@@ -100,7 +100,7 @@ describe('A call that is pending', () => {
     const keeps = (): boolean => surroundings.timers.some(({ state, unref }) => state === 'armed' && !unref)
     await cluster.start()
     const [peer, transport] = [claim('c'), surroundings.transports[0]]
-    const datagram = CODEC.encode({ sender: peer, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(withFeatures(update('c')))] })
+    const datagram = CODEC.encode({ sender: peer, message: { kind: 'gossip' }, updates: [CODEC.encodeUpdate(update('c'))] })
     transport?.handlers.datagram(peer.address, datagram)
     // It proves that it lives at its address.
     for (const { bytes } of transport?.sent ?? []) {

@@ -3,8 +3,6 @@ import { VirtualProcess } from '../../sim/process/process.ts'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
-import { BASE_FEATURES } from '../../src/protocol/layer.ts'
-import { saysLiving } from '../../src/protocol/members/precedence.ts'
 import type { Address, Claim, Instance, Life, Message, Packet, Update } from '../../src/protocol/types.ts'
 import type { Transport } from '../../src/surroundings.ts'
 import { claim, CODEC } from '../protocol/support.ts'
@@ -14,11 +12,6 @@ export interface Caught {
   readonly packet: Packet
   readonly from: Address
   readonly bytes: number
-}
-
-/** A cluster refuses a living claim without the feature bits. */
-export function withFeatures(update: Update): Update {
-  return saysLiving(update.claim) ? { ...update, claim: { features: BASE_FEATURES, ...update.claim } } : update
 }
 
 /** A socket on a host of its own, in the hand of somebody who knows the format. */
@@ -46,7 +39,7 @@ export class Stranger {
 
   /** The bytes that were sent. */
   send(to: Address, message: Message, ...updates: readonly Update[]): number {
-    return this.sendEncoded(to, message, updates.map((update) => CODEC.encodeUpdate(withFeatures(update))))
+    return this.sendEncoded(to, message, updates.map((update) => CODEC.encodeUpdate(update)))
   }
 
   sendEncoded(to: Address, message: Message, updates: readonly Uint8Array[]): number {

@@ -7,7 +7,6 @@
  */
 import { KINDS } from '../../src/layers/index.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
-import { BASE_FEATURES } from '../../src/protocol/layer.ts'
 import type { Address, Life, MessageKind, Packet } from '../../src/protocol/types.ts'
 import { putUint16, writeId } from '../../src/wire/bytes.ts'
 import { writeChecksum, writeHeader } from '../../src/wire/header.ts'
@@ -204,7 +203,7 @@ export class Datagrams {
     if (isShown && !dice.once(20)) {
       this.#byte(0x92)
       this.#either(() => this.#number(dice.of([0, 1, 1000])))
-      this.#either(() => this.#number(BASE_FEATURES))
+      this.#either(() => this.#number(0x200))
     } else if (dice.once(4)) {
       this.#byte(0x91)
       this.#either(() => this.#number(dice.of([1, 1000, life.incarnation])))

@@ -6,7 +6,6 @@
 import { CHANNELS } from '../../../src/layers/streams/channel.ts'
 import { STREAMS } from '../../../src/layers/streams/layer.ts'
 import { AMPLE_BUDGET } from '../../../src/protocol/tools/memory.ts'
-import { BASE_FEATURES } from '../../../src/protocol/layer.ts'
 import { sameAddress } from '../../../src/protocol/types.ts'
 import { claim, read, tables } from '../../protocol/support.ts'
 
@@ -117,7 +116,7 @@ class Wire {
 
   /** A new instance, which lists these peers and is listed by them. */
   add(name, ...peers) {
-    const end = new End(this, { ...claim(name, { life: this.#ends.length + 1 }), features: BASE_FEATURES })
+    const end = new End(this, claim(name, { life: this.#ends.length + 1 }))
     this.#ends.push(end)
     for (const peer of peers) {
       end.list(peer)
