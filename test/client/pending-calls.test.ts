@@ -32,6 +32,7 @@ it.each([
   ['after 128 MiB in a large heap', { limitMiB: 4096 }, 138],
   ['before the heap is full, if they hold 100 times their message', { limitMiB: 128, heldBytes: 1e6 }, 117],
   ["after a sixteenth of the budget, if the service's own data fills the heap", { limitMiB: 128, ownMiB: 100 }, 103],
+  ["after 1 MiB, if the service's own data is near the limit", { limitMiB: 128, ownMiB: 125 }, 126],
 ])('Hung calls stop %s', (_title, setup, usedMiB) => {
   const world = rig(setup)
   world.fill()

@@ -29,6 +29,16 @@ it.each(['send', 'broadcast'])(
   },
 )
 
+it('readMessage does not run again for a loop that follows only the members', async () => {
+  const read = []
+  const { sim, members, names } = await startMembers({ options: () => ({ readMessage: (raw) => read.push(raw) }) })
+  members[1].on('message', () => {})
+  void loop(members[1], () => {})
+  for (const id of range(3)) members[0].send(names[1], id)
+  await sim.run(100)
+  expect(read).toEqual(range(3))
+})
+
 describe('Beside a loop over events()', () => {
   async function sendBeside(body, waitMs) {
     const { sim, members, names } = await startMembers()

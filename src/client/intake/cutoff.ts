@@ -9,6 +9,7 @@ import { STAGE, type Stage } from './work.ts'
 export class Cutoff {
   /** Undefined before the leave. */
   #hasOtherWork: (() => boolean) | undefined
+  #leftMs = (): number => Infinity
   #hasPassed = false
 
   /** It passes as soon as somebody finds no other work, and for good. */
@@ -22,8 +23,15 @@ export class Cutoff {
     return this.#hasPassed ? STAGE.late : STAGE.begun
   }
 
-  onLeave(hasOtherWork: () => boolean): void {
+  /** Whether a late call that takes so long may begin. */
+  allows(durationMs: number): boolean {
+    return !this.hasPassed && durationMs <= this.#leftMs()
+  }
+
+  /** `leftMs` gives the time that handlers still have. */
+  onLeave(hasOtherWork: () => boolean, leftMs: () => number): void {
     this.#hasOtherWork = hasOtherWork
+    this.#leftMs = leftMs
   }
 
   pass(): void {

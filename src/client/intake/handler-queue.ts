@@ -41,8 +41,17 @@ interface QueueOptions {
   readonly holds: SenderHolds
 }
 
-/** `late`: it came too late for a leave. `closed`: the cluster or the subscription has ended. */
-export type DropCause = 'overflow' | 'late' | 'closed'
+/** `late`: it came too late for a leave. `closed`: the cluster or the subscription has ended. `removed`: by `off()`. */
+export type DropCause = 'overflow' | 'late' | 'closed' | 'removed'
+
+/**
+ * What a late message waits for, while its handler has accepted work. That also holds for the late ones before it.
+ *
+ * - `accepted`: all of that work.
+ * - `late`: only the handler's other late calls. So quick ones pass, and slow ones do not pile up.
+ * - `nothing`: the accepted work may be waiting for it.
+ */
+export type LateWait = 'accepted' | 'late' | 'nothing'
 
 /** As an entry of the registry, it stands for the messages that wait. */
 export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry {
@@ -57,8 +66,11 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   /** Both are created at their first message. */
   #mailbox: Mailbox<Item> | undefined
   #late: Mailbox<Item> | undefined
-  /** So many of the late ones do not wait for the accepted work. */
+  /** How many of the first late messages wait for nothing, and how many at most for late calls. */
   #urgent = 0
+  #serial = 0
+  /** How long the latest call took. */
+  #durationMs = 0
   #pending = 0
   #acceptedCalls = 0
   /** The pending calls that may be waiting for this member's leave. */
@@ -88,11 +100,12 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     return this.#mailbox?.isEmpty === false
   }
 
-  /** Needs a turn of the inbox. An urgent message begins beside the accepted work even if it is late, as do those before it. */
-  receive(item: Item, isUrgent: boolean = false): void {
+  /** Needs a turn of the inbox. */
+  receive(item: Item, wait: LateWait = 'accepted'): void {
     if (item.stage !== STAGE.late && !this.hasBacklog && this.#hasRoom) return this.begin(item, item.stage)
     this.#enqueue(item)
-    if (isUrgent) this.#urgent = this.#late?.size ?? 0
+    if (wait === 'nothing') this.#urgent = this.#late?.size ?? 0
+    if (wait === 'late') this.#serial = this.#late?.size ?? 0
     if (!this.#hasNext) return
     this.#next()
     this.#feed()
@@ -112,11 +125,12 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   }
 
   /** Drops the messages that wait. */
-  end(): void {
+  end(cause: 'closed' | 'removed' = 'closed'): void {
     for (const mailbox of [this.#mailbox, this.#late])
       for (let entry = mailbox?.shift(); entry !== undefined; entry = mailbox?.shift())
-        if ('payload' in entry) this.drop(entry, mailbox === this.#late ? 'late' : 'closed')
+        if ('payload' in entry) this.drop(entry, mailbox === this.#late ? 'late' : cause)
     this.#check?.cancel()
+    this.#check = undefined
     this.#context.intake.work.delete(this)
     this.holds.release()
   }
@@ -135,7 +149,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   protected run(item: Item, stage: Stage, data: unknown, start: () => Promise<unknown> | undefined): void {
     const call: HandlerCall = { consumer: this.#name, stage, hasCalledLeave: false }
     const result = this.#context.intake.work.run(call, start)
-    if (result === undefined) return this.holds.onProgress()
+    if (result === undefined) return this.#onCallEnded(0)
     this.#watch(call, this.#calls.add(result, CALL_BYTES + footprintOf(data, item.payload.length)))
   }
 
@@ -154,7 +168,9 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
 
   get #hasNext(): boolean {
     if (this.hasBacklog) return this.#hasRoom
-    return this.#late?.isEmpty === false && (this.#acceptedCalls === 0 || this.#urgent > 0) && this.#hasRoom
+    if (this.#late?.isEmpty !== false) return false
+    const hasLateCalls = this.#pending > this.#acceptedCalls + this.#leavingCalls
+    return (this.#acceptedCalls === 0 || this.#urgent > 0 || (this.#serial > 0 && !hasLateCalls)) && this.#hasRoom
   }
 
   readonly #feedInContext = (): void => {
@@ -185,13 +201,15 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     const { work, cutoff } = this.#context.intake
     const mailbox = (this.hasBacklog ? this.#mailbox : this.#late) as Mailbox<Item>
     const entry = mailbox.shift() as Item | Gap
-    if (mailbox === this.#late && this.#urgent > 0) this.#urgent--
+    const isUrgent = mailbox === this.#late && this.#urgent > 0
+    if (isUrgent) this.#urgent--
+    if (mailbox === this.#late && this.#serial > 0) this.#serial--
     if (this.#stalledMs > this.#patienceMs && this.concurrency < Infinity) this.#patienceMs = 2 * this.#stalledMs
     this.#stalledMs = 0
     if (!('payload' in entry)) entry.emit()
     else if (entry.stage !== STAGE.late || this.isRequest(entry)) this.begin(entry, entry.stage)
-    else if (cutoff.hasPassed) this.drop(entry, 'late')
-    else this.begin(entry, STAGE.begun)
+    else if (cutoff.allows(isUrgent ? 0 : this.#durationMs)) this.begin(entry, STAGE.begun)
+    else this.drop(entry, 'late')
     if (this.hasBacklog || this.#late?.isEmpty === false) work.onChange?.()
     else work.delete(this)
     if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2) this.holds.release()
@@ -199,13 +217,20 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
 
   /** A method of its own, so that a pending call does not keep its message. */
   #watch(call: HandlerCall, pending: PendingCall): void {
+    const { surroundings } = this.#context
+    const beganAt = surroundings.now()
     this.#count(call, 1)
     call.onSettled = () => {
       this.#count(call, -1)
       this.#calls.onSettled(pending)
-      this.holds.onProgress()
+      this.#onCallEnded(surroundings.now() - beganAt)
       if (this.#hasNext) this.#feedFromMicrotask()
     }
+  }
+
+  #onCallEnded(durationMs: number): void {
+    this.#durationMs = durationMs
+    this.holds.onProgress()
   }
 
   #count({ stage, hasCalledLeave }: HandlerCall, sign: 1 | -1): void {

@@ -9,6 +9,7 @@ const UNHANDLED = {
   overflow:
     'too many wait for a "message" handler; check that it settles, and send again later when send() returns false',
   late: 'it was sent after this member had begun to leave; let senders skip members that are leaving',
+  removed: 'its handler was removed while it waited; keep one "message" handler for as long as peers send',
   hidden: 'that member is hidden by admit or readMetadata',
   closed: 'the cluster closed before its handler could run; call leave() with a longer timeoutMs',
 } as const

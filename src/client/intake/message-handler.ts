@@ -10,6 +10,7 @@ import type { Stage } from './work.ts'
 const REFUSALS: Readonly<Record<DropCause, string>> = {
   overflow: 'too many messages wait for its "message" handler; try again later',
   late: 'it is leaving; ask another member',
+  removed: 'its "message" handler was removed',
   closed: 'it has closed; ask another member',
 }
 
@@ -31,7 +32,8 @@ export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
    */
   add(arrival: Arrival<M>, sent: number): void {
     if (this.isIdle) this.#sentWhenIdle = sent
-    this.receive(arrival, arrival.how === 'ask' || (arrival.how === 'send' && sent > this.#sentWhenIdle))
+    if (arrival.how === 'broadcast') this.receive(arrival)
+    else this.receive(arrival, arrival.how === 'ask' || sent > this.#sentWhenIdle ? 'nothing' : 'late')
   }
 
   protected begin(arrival: Arrival<M>, stage: Stage): void {

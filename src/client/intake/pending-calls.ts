@@ -19,6 +19,10 @@ const GROWTH_BYTES = 128 * MIB
 const HEAP_SHARE = 2 / 3
 const HEAP_SHARE_FOR_FEW = 0.9
 
+/** Calls below this estimate also pass a full heap, while the process has grown by less than this share of it. */
+const HARMLESS_BYTES = MIB
+const HARMLESS_GROWTH = 1 / 16
+
 /** Beyond this estimate, each further call is discounted if its promise is garbage-collected. */
 const WATCHED_BYTES = MIB
 
@@ -93,7 +97,9 @@ export class PendingCalls {
     if (heap === undefined) return this.#heldBytes < GROWTH_BYTES
     const { usedBytes, limitBytes, totalBytes } = heap
     this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
-    if (totalBytes - this.#baseBytes > GROWTH_BYTES && this.#heldBytes > GROWTH_BYTES / 4) return false
+    const grownBytes = totalBytes - this.#baseBytes
+    if (this.#heldBytes < HARMLESS_BYTES && grownBytes < limitBytes * HARMLESS_GROWTH) return true
+    if (grownBytes > GROWTH_BYTES && this.#heldBytes > GROWTH_BYTES / 4) return false
     return usedBytes < limitBytes * (this.#heldBytes < this.#fewBytes ? HEAP_SHARE_FOR_FEW : HEAP_SHARE)
   }
 }

@@ -101,6 +101,26 @@ describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
   })
 })
 
+it('A loop that calls leave() and goes on finishes the messages behind that one', async () => {
+  const { sim, names, caller, worker } = await startWorkers()
+  const saved = []
+  void (async () => {
+    for await (const { message } of worker.events()) {
+      if (message?.data === 'stop') void worker.leave()
+      else if (message !== undefined) await sleepIn(sim, 100).then(() => saved.push(message.data))
+    }
+  })()
+  for (const data of [0, 'stop', 1, 2, 3]) caller.send(names[1], data)
+  await sim.runUntil(() => worker.state === 'closed')
+  expect(saved).toEqual(range(4))
+})
+
+it('An iterator that nobody reads does not delay a leave', async () => {
+  const { worker, stop } = await startWorkers()
+  worker.events()[Symbol.asyncIterator]()
+  expect(await stop()).toBeLessThan(100)
+})
+
 /** How a handler is added, and how its messages are sent. */
 const FEEDS = {
   'a subscriber': [(on, work) => on.topic('rows').subscribe(work), (by) => by.topic('rows').publish(1)],
@@ -144,10 +164,10 @@ describe.each(SAMPLED_SETUPS)('Late messages ($members members, thread: $thread)
       const { sim, worker, stop, calls, feed, warnings } = await startFed(5000, 1000)
       feed(8)
       await sim.run(500)
-      expect(await stop()).toBeLessThan(5000)
-      expect(calls).toEqual({ begun: 1, done: 1 })
-      // One came at each of the five seconds.
-      const unhandled = kind.endsWith('send()') ? 5 : 0
+      // One comes at each second. The first send() begins beside the accepted call, which may be waiting for it.
+      const [begun, unhandled] = { 'a handler of send()': [2, 5], 'a loop over send()': [1, 5] }[kind] ?? [1, 0]
+      expect(await stop()).toBeLessThan(4000 + 1000 * begun)
+      expect(calls).toEqual({ begun, done: begun })
       expect(worker.stats().messaging.unhandled).toBe(unhandled)
       expect(warnings.map(({ code }) => code)).toEqual(unhandled > 0 ? ['ROLLCALL_OVERFLOW'] : [])
     })
@@ -160,6 +180,49 @@ describe.each(SAMPLED_SETUPS)('Late messages ($members members, thread: $thread)
       expect(calls.begun).toBeGreaterThan(1)
       expect(calls.done).toBe(calls.begun)
     })
+  })
+
+  it('do not begin if their calls take longer than the time that is left', async () => {
+    const { sim, caller, worker, stop } = await startWorkers(setup)
+    const warnings = warningsOf(worker)
+    for (const ms of [4000, 4500]) worker.topic('rows').subscribe(() => sleepIn(sim, ms))
+    for (const index of range(50)) sim.at(sim.now + 100 * index, () => void caller.topic('rows').publish(1))
+    await sim.run(450)
+    expect(await stop()).toBeLessThan(4600)
+    expect(warnings).toEqual([])
+  })
+
+  it('reach a handler beside its long job, if they are quick send()s', async () => {
+    const { sim, names, caller, worker, stop } = await startWorkers(setup)
+    let saved = 0
+    worker.on('message', ({ data }) => sleepIn(sim, data).then(() => saved++))
+    // It is busy with the job, and so reaches the late messages only after the cutoff.
+    void loop(
+      worker.events(),
+      ({ type }) => type === 'message',
+      () => sleepIn(sim, 3000),
+    )
+    for (const index of range(100)) sim.at(sim.now + 500 + 20 * index, () => caller.send(names[1], 5))
+    caller.send(names[1], 3000)
+    await sim.run(100)
+    await stop()
+    expect([saved, worker.stats().messaging.unhandled]).toEqual([101, 0])
+  })
+
+  it('do not reach a handler that is removed while they wait', async () => {
+    const { sim, names, caller, worker, occupy } = await startWorkers(setup)
+    let calls = 0
+    const handler = () => (calls++, sleepIn(sim, 1000))
+    worker.on('message', handler)
+    await occupy(names[1], 5000)
+    void caller.broadcast(1)
+    await sim.run(300)
+    const left = worker.leave()
+    void caller.broadcast(2)
+    await sim.run(300)
+    worker.off('message', handler)
+    await sim.settle(left)
+    expect(calls).toBe(1)
   })
 
   it('do not hold their publisher', async () => {
