@@ -37,7 +37,7 @@ export function stripTypes({ path, text, format, project }: Unit): Omit<Source, 
   if (!definesClassFields(project) && hasFieldThatDefiningChanges(tokens)) {
     return {
       obstacle:
-        'its class fields need a compiler, since useDefineForClassFields is off, as it is for a target before ES2022',
+        'its class fields need a compiler, since useDefineForClassFields is off, as it is for a target before ES2022 (set it to true if Node itself runs this file)',
     }
   }
   return {

@@ -169,6 +169,17 @@ describe('A handler of close', () => {
   })
 })
 
+it('A server whose clients disconnect only at the leave event is named, since it has delayed that', async () => {
+  const after = `
+    const net = await import('node:net')
+    const peers = net.createServer((socket) => socket.resume()).listen(9000)
+    const socket = net.connect(9000, 'localhost').resume()
+    cluster.on('close', () => socket.end())`
+  const { stop } = await start({ hook: 'peers.close()', after })
+  const { seconds, stderr } = await stop()
+  expect([seconds, stderr]).toEqual([7, expect.stringContaining('the connections of the server at [::]:9000')])
+})
+
 it('The deadline names the server and the handler that it cuts', async () => {
   const { replies, get, stop } = await start({ after: `cluster.on('close', () => sleep(60_000))` })
   await get(60_000)
