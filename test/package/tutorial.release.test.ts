@@ -1,4 +1,4 @@
-/** The commands and files of the tutorial and of "A service with workers", in an empty folder beside the tarball. */
+/** The commands and files of "Build a service", in an empty folder beside the tarball. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { CURRENT, current, pathWith } from './pinned-tools.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
-const pages = read('src/docs/tutorial.md') + read('src/docs/service.md')
+const pages = read('src/docs/service.md')
 const blocksOf = (wanted: string) => blocksIn(pages).flatMap(({ language, text }) => (language === wanted ? text : []))
 const [setup, terminals, roles] = blocksOf('sh')
 

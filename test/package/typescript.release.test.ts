@@ -1,4 +1,4 @@
-/** Follows sim/docs/typescript.md with the tarball, in a project that `tsc --init` has made. */
+/** Follows "A property in TypeScript" with the tarball, in a project that `tsc --init` has made. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { blocksIn } from '../readme/programs.ts'
 import { read } from '../repository.ts'
@@ -7,7 +7,7 @@ import { current } from './pinned-tools.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
-const page = read('sim/docs/typescript.md')
+const [, page] = read('sim/docs/services.md').split('## A property in TypeScript\n')
 const blocksOf = (wanted) => blocksIn(page).flatMap(({ language, text }) => (language === wanted ? text : []))
 const [setup, commands] = blocksOf('sh')
 const [compile, search] = commands.split('\n')
