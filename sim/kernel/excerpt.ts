@@ -116,7 +116,7 @@ export class Excerpt {
     this.#nearHeals.markHeal()
   }
 
-  /** At most that many lines, the oldest first. Each says how many were left out before it. */
+  /** At most that many lines, the oldest first. Each states how many were left out before it. */
   lines(most: number, nowMs: number): string[] {
     const chosen = this.#choose(most, nowMs).sort((one, other) => one.number - other.number)
     const omitted = new Map(chosen.map((line, index) => [line, line.number - (chosen[index - 1]?.number ?? -1) - 1]))

@@ -38,7 +38,7 @@ export class KeepAlive {
     this.restart()
   }
 
-  /** To be called whenever the peer is heard from. */
+  /** Call it whenever a packet arrives from the peer. */
   restart(): void {
     this.#unanswered = 0
     this.#scheduler.cancel(this.#timer)

@@ -1,4 +1,4 @@
-/** What the TCP of a machine tells an observer, which must not act on the run. */
+/** What the TCP of a machine reports to an observer, which must not act on the run. */
 import type { Address } from '../../src/protocol/types.ts'
 
 /** Shorter waits are the ordinary cost of one lost segment, or of a busy machine. */
@@ -38,7 +38,7 @@ export type StallOutcome = 'delivered' | 'abandoned'
 export type EndStall = (outcome: StallOutcome, bytesBehind: number) => void
 
 export interface TcpWatch {
-  /** A connection that this machine asked for is open. */
+  /** A connection that this machine initiated is open. */
   connected(ends: Ends): void
   /** `code` is the system's, such as `ECONNREFUSED`. `wasOpen`: it was established, and this end had not closed it. */
   failed(ends: Ends, code: string, wasOpen: boolean): void

@@ -11,7 +11,7 @@ export interface Tested {
   readonly hints: Readonly<Record<string, string>>
   /** The requested faults if none of them occurred, and otherwise empty. Undefined unless it is a search. */
   readonly unmetFaults?: readonly SearchFault[] | undefined
-  /** False if the conditions saw a service. True if they looked in vain, because the programs were at a top-level await. */
+  /** False if the conditions saw a service. True if they found none, because the programs were at a top-level await. */
   readonly hidPrograms?: boolean | undefined
   /** Set if the scenario has calls for a service, but the test has no `call`. */
   readonly lacksCall?: true | undefined
@@ -29,7 +29,7 @@ export interface CallCounts {
   readonly succeeded: number
   /** What one failed call threw. */
   readonly error?: string | undefined
-  /** What the simulator said to one call that used it wrongly. */
+  /** The simulator's message for one call that used it wrongly. */
   readonly misuse?: string | undefined
   /** The calls that were still open at the end, and a description of one. Undefined if there are none. */
   readonly unsettled?: { readonly count: number; readonly example: string } | undefined
@@ -38,7 +38,7 @@ export interface CallCounts {
 export interface ProgramActivity {
   /** Whether any ran a member, sent a packet, wrote to its disk or completed a call. */
   readonly isActive: boolean
-  /** A clause about one that exited without being told to, as `mayExit` and `restarts` allow. */
+  /** A clause about one that exited by itself, as `mayExit` and `restarts` allow. */
   readonly exited?: string | undefined
   /** A clause about any one, from a run in which none was active. */
   readonly idle?: string | undefined

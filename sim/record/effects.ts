@@ -1,4 +1,4 @@
-/** What services printed and requested. A swarm compares this between runs, to tell whether a fault mattered. */
+/** What services printed and requested. A swarm compares this between runs, to find out whether a fault mattered. */
 import { type Asked, askedWords } from '../kernel/journal.ts'
 
 /** Later lines and requests are not kept. */

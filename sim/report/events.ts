@@ -1,4 +1,4 @@
-/** The events of a run, from which a report derives all that it says about the member lists. */
+/** The events of a run, from which a report derives all that it shows about the member lists. */
 
 export const KIND = {
   // The observer's list changed.

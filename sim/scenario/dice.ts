@@ -43,12 +43,12 @@ function chosenSource(choices: readonly number[]): Source {
   }
 }
 
-/** Random draws in the terms that drawing a scenario needs. */
+/** The random choices that the scenario generator needs. */
 export class Dice {
   readonly #source: Source
 
   /**
-   * The same seed and labels give the same draws; other labels give unrelated ones. In place of a seed, a property test gives its
+   * The same seed and labels give the same values; other labels give unrelated ones. In place of a seed, a property test gives its
    * choices: fractions from 0 to below 1.
    */
   constructor(seed: number | readonly number[], ...labels: readonly (string | number)[]) {

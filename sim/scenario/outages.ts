@@ -11,9 +11,9 @@ export interface TargetedPlan extends Plan {
   readonly faults: readonly PropertyFault[]
   /** An outage of this length gets a member removed. */
   readonly removalMs: number
-  /** Whether outages may begin after `lengthMs`, since nobody has asked for that length. */
+  /** Whether outages may begin after `lengthMs`, since nobody has requested that length. */
   readonly mayRunLong: boolean
-  /** The length that was asked for, or Infinity. */
+  /** The length that was requested, or Infinity. */
   readonly latestStartMs: number
   readonly hasBackends: boolean
   /** The moments at which a process may end in a short scenario. */

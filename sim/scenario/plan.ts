@@ -3,7 +3,7 @@ import type { FaultKind } from '../kernel/faults.ts'
 import type { Moment } from '../kernel/moments.ts'
 import { Dice } from './dice.ts'
 
-/** What all parts of a draw share. */
+/** What all parts of the scenario generator share. */
 export interface Plan {
   readonly seed: number
   readonly members: number
@@ -17,7 +17,7 @@ export interface Plan {
   readonly namesakes: boolean
   /** Those for which faults may wait. */
   readonly moments: readonly Moment[]
-  /** Whether members belong to a service, which alone says what they tell others. */
+  /** Whether members belong to a service, which alone decides what they send. */
   readonly hasService: boolean
   /** Whether every network layout in `kinds` must occur, instead of being left to chance. */
   readonly forcesLayout?: boolean

@@ -5,8 +5,9 @@ import { PLAY_FIELDS, type PlayOptions } from '../play/options.ts'
 import { PROPERTY_FIELDS } from './options.ts'
 
 /**
- * The default export of a module for `rollcall-sim swarm --service`: the options of {@link play}, and the worlds to draw. `S` is the type of
- * the service. A module may export the options of `checkProperty` instead.
+ * The default export of a module for `rollcall-sim swarm --service`: the options of {@link play}, and in `worlds` the limits of
+ * the generated scenarios. `S` is the type of the service.
+ * A module may export the options of `checkProperty` instead.
  *
  * ```ts
  * export default { service: () => new Ledger(), invariants: { ... }, worlds: { membersAtMost: 5 } } satisfies ServiceModule<Ledger>
@@ -19,7 +20,7 @@ export interface ServiceModule<S = unknown, M = unknown, D = unknown, P = unknow
   P,
   V
 > {
-  /** What a swarm draws from. With `call` it needs `calls`. Default: the limits of {@link drawScenario}. */
+  /** The limits of the scenarios that a swarm generates. With `call` it needs `calls`. Default: the limits of {@link drawScenario}. */
   readonly worlds?: DrawConstraints | undefined
 }
 

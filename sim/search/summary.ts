@@ -20,7 +20,7 @@ export interface RunSummary {
   readonly programSettings: readonly Settings[] | undefined
 }
 
-/** Throws `SIMULATION_OPTIONS` if a condition was not written correctly, since the run then says nothing. */
+/** Throws `SIMULATION_OPTIONS` if a condition was not written correctly, since the run then proves nothing. */
 export function summarize<S, M>(run: Run<S, M>, property: Property<S, M>): RunSummary {
   refuseIf([...run.conditions.problems], 'the conditions of checkProperty have')
   const { report, sim } = run

@@ -45,7 +45,7 @@ export function initialMetadata<M>({ metadata, readMetadata, observe }: Resolved
   }
 }
 
-/** This member before its socket is bound: its identity is fixed, but not what others will be told of it. */
+/** This member before its socket is bound: its identity is fixed, but not what it will announce to others. */
 export function initialSelf<M>(options: ResolvedOptions<M>, surroundings: Surroundings, metadata: M): Member<M> {
   const { advertise } = options
   const name = options.name ?? generatedName(surroundings)

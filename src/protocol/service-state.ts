@@ -1,4 +1,4 @@
-/** Tells peers that the service's event loop is blocked, which only a protocol thread can know. */
+/** Notifies peers that the service's event loop is blocked, which only a protocol thread can know. */
 import { type EndParts, tellHung } from './lifecycle/departure.ts'
 import type { Gossip } from './gossip/gossip.ts'
 import type { MemberRules } from './members/rules.ts'

@@ -51,7 +51,7 @@ const MODE_PREFIX = /^dns(srv(?:noa)?)?\+(.+)$/i
 
 /**
  * Undefined if the text is no seed: an empty host, a port outside 1 to 65535, two ports, a URL, characters that nobody sees.
- * So is a key in the wrong place, as it would be looked up, and told to the servers of names.
+ * So is a key in the wrong place, as it would be looked up, and so sent to the DNS servers.
  */
 export function parseSeed(text: string): Seed | undefined {
   if (hiddenAt(text) >= 0 || mayHoldKey(text)) return undefined
@@ -121,10 +121,10 @@ function isIpv6(text: string): boolean {
 }
 
 /**
- * How many addresses of one name are greeted: the first ones that the socket can send to. A few are enough to meet
- * the others, and whoever controls the name must not be able to make every member greet half the world.
+ * How many addresses of one name get a handshake: the first ones that the socket can send to. A few are enough to meet
+ * the others, and whoever controls the name must not be able to make every member contact countless hosts.
  */
 export const SEED_ADDRESSES_LIMIT = 256
 
-/** Gives the seeds of each round anew: from a file or a cloud's API. */
+/** Returns the seeds again for each round, for example from a file or a cloud's API. */
 export type SeedSource = () => readonly string[] | Promise<readonly string[]>

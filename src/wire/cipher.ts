@@ -19,12 +19,12 @@ const NOTHING = new Uint8Array(0)
 export const FINGERPRINT_DIGITS = 8
 
 /**
- * One key that all members of a cluster share, and what is derived from it. The key itself never seals. Each life of a member in
- * a cluster seals with its own sub-key (HKDF-SHA-256, RFC 5869), so that what two lives seal has nothing in common, whatever their
- * nonces are.
+ * One key that all members of a cluster share, and what is derived from it. The key itself never encrypts. Each instance of a member in
+ * a cluster encrypts with its own sub-key (HKDF-SHA-256, RFC 5869), so that the ciphertexts of two instances have nothing in
+ * common, whatever their nonces are.
  */
 export class RingKey {
-  /** Eight hexadecimal digits by which people tell keys apart. They say nothing about the key. */
+  /** Eight hexadecimal digits by which people identify a key. They reveal nothing about it. */
   readonly fingerprint: string
   /** It was given as raw bytes that are text, such as a placeholder. */
   readonly isText: boolean
@@ -43,7 +43,7 @@ export class RingKey {
     return this.#secret
   }
 
-  /** The 32 bytes for one life in one cluster. `instance` has eight bytes and the cluster is last, so no two pairs look the same. */
+  /** The 32 bytes for one instance in one cluster. `instance` has eight bytes and the cluster is last, so no two pairs look the same. */
   subKey(purpose: 'seal' | 'nonce', instance: Uint8Array, cluster: string): Uint8Array {
     return this.#derive(LABELS[purpose], instance, cluster)
   }
@@ -72,16 +72,16 @@ function loadPrefix(datagram: Uint8Array, length: number): void {
   for (let index = 0; index < length; index++) prefix[index] = datagram[index] as number
 }
 
-/** Bytes by which a datagram with a seal is longer than the same one with a checksum. */
+/** Bytes by which an encrypted datagram is longer than the same one with a checksum. */
 export const SEALED_LONGER_BYTES: number = SEAL_BYTES - (HEADER_BYTES - SEALED_HEADER_BYTES)
 
 /**
- * The datagram with a seal in place of its checksum: AES-256-GCM over all behind the header, with the header as additional data. A
- * datagram with one bit of either changed, or sealed with another key, is refused as a whole.
+ * Encrypts a datagram, and replaces its checksum with a nonce and a tag: AES-256-GCM over all behind the header, with the header
+ * as additional data. A datagram with one bit of either changed, or encrypted with another key, is refused as a whole.
  *
  * ```
- *  plain    header 24 | checksum 4 | body and updates
- *  sealed   header 24 | nonce 12   | body and updates, encrypted | tag 16
+ *  plain      header 24 | checksum 4 | body and updates
+ *  encrypted  header 24 | nonce 12   | body and updates, encrypted | tag 16
  * ```
  *
  * `nonce` must never have been used with `subKey` for anything else.
@@ -100,7 +100,7 @@ export function seal(subKey: Uint8Array, nonce: Uint8Array, plain: Uint8Array): 
   return sealed
 }
 
-/** What is behind the header of a sealed datagram, opened; undefined if this key did not seal exactly this. */
+/** Decrypts what is behind the header. Undefined if the datagram was changed, or encrypted with another key. */
 export function open(subKey: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
   const tagAt = sealed.length - SEAL_TAG_BYTES
   if (tagAt < BODY_AT) return undefined
@@ -123,18 +123,18 @@ const HASH_BYTES: number = SEAL_NONCE_BYTES - NUMBER_BYTES
 const RANDOM_BYTES = 8
 
 /**
- * Nonces that never repeat under one sub-key, not even in two processes that both believe they are the same life. Anybody that
- * sees two different texts under one nonce of GCM can learn from both and forge seals.
+ * Nonces that never repeat under one sub-key, not even in two processes that both believe they are the same instance. Anybody that
+ * sees two different texts under one nonce of GCM can learn from both and forge datagrams.
  *
  * ```
- *  0  number  5   of the datagram, among those that this instance has sealed
+ *  0  number  5   of the datagram, among those that this instance has encrypted
  *  5  hash    7   HMAC-SHA-256 of 8 random bytes and the whole datagram, its first bytes
  * ```
  *
- * In one process, the number tells all datagrams apart: see `RENEW_AFTER_DATAGRAMS` in key-ring.ts. A snapshot of a machine that is
+ * In one process, the number distinguishes all datagrams: see `RENEW_AFTER_DATAGRAMS` in key-ring.ts. A snapshot of a machine that is
  * restored, or restored twice, repeats the number, the instance and with it the sub-key, and also the random bytes, as the
- * generator's state is in the restored memory. It does not repeat what is said. Different datagrams have different hashes, except
- * for one case in 2^56. The same datagram under the same nonce is the same bytes once more, and tells nobody anything.
+ * generator's state is in the restored memory. It does not repeat the contents. Different datagrams have different hashes, except
+ * for one case in 2^56. The same datagram under the same nonce is the same bytes once more, and reveals nothing.
  * src/docs/internals/security.md has the calculation.
  */
 export class Nonces {
@@ -147,7 +147,7 @@ export class Nonces {
     this.#random = random
   }
 
-  /** `key` belongs to the life that sends, and is used for nothing else. Without it the hash would reveal what is sealed. */
+  /** `key` belongs to the sending instance, and is used for nothing else. Without it the hash would reveal the plaintext. */
   next(key: Uint8Array, plain: Uint8Array): Uint8Array {
     const nonce = new Uint8Array(SEAL_NONCE_BYTES)
     putUint40(nonce, 0, this.counter++)

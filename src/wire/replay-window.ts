@@ -2,7 +2,7 @@
  * Replay protection for the encrypted datagrams of one instance.
  *
  * The sliding bitmap of IPsec and QUIC does not fit, for two reasons. A sender has one counter for all its peers, so the
- * distance between two counters says little about their age. And clones of a machine use the same counters, so a
+ * distance between two counters reveals little about their age. And clones of a machine use the same counters, so a
  * datagram is identified by its counter together with a part of its nonce's hash.
  *
  * Instead, all recent datagrams are remembered, in two generations. Only those that age out of both raise the floor,

@@ -143,7 +143,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   /** Its caller waits for a reply, so it begins even after the cutoff. */
   protected abstract isRequest(item: Item): boolean
 
-  /** Whether its sender can be asked to wait. */
+  /** Whether its sender can be made to wait. */
   protected abstract canHold(item: Item): boolean
 
   protected run(item: Item, stage: Stage, data: unknown, start: () => Promise<unknown> | undefined): void {

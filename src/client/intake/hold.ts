@@ -64,7 +64,7 @@ export class Hold implements Entry {
     return earliest
   }
 
-  /** Whether messages should wait encoded. Many decoded survivors make the young generation grow, on Node 24 to 192 MiB. */
+  /** Whether messages should wait encoded. Many decoded survivors make the young generation grow. */
   get isLong(): boolean {
     return this.#bytes > UNPACKED_SHARE * this.#context.memory.received.bytes
   }

@@ -10,7 +10,7 @@ import type { Member } from '../member.ts'
 
 export interface HoldsContext {
   readonly surroundings: Surroundings
-  /** Asks those senders to wait, or tells them that they need not any longer. */
+  /** Signals those senders to pause or resume. */
   readonly signal: (type: 'hold' | 'release', names: readonly string[]) => void
   /**
    * This member's own `publish()` is about to stop waiting, because the handler makes no progress. Without this, the

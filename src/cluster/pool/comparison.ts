@@ -67,7 +67,7 @@ const CALM_UPDATE_MS: Limit = { times: 1, plus: 100 }
 
 export interface Compared {
   readonly weight: number
-  /** What the member list says about it. Lower is better. */
+  /** Its rank by its state in the member list. Lower is better. */
   readonly memberRank: number
   readonly record: TrackRecord
 }

@@ -1,4 +1,4 @@
-/** Tells the operator about a peer that is set aside although its member answers, which no event would show. */
+/** Warns the operator about a peer that is set aside although its member answers, which no event would show. */
 import type { Member } from '../../client/member.ts'
 import type { Warnings } from '../../runtime/warnings.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'

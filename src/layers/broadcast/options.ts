@@ -6,7 +6,7 @@ export interface AskAllOptions<M = unknown> {
   readonly timeoutMs?: number | undefined
   /** When aborted, the wait ends with the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined
-  /** Selects the peers to ask, once and within the call. The others do not receive the request. Default: all. */
+  /** Selects the recipients, once and within the call. The others do not receive the request. Default: all. */
   readonly to?: MemberFilter<M> | undefined
 }
 

@@ -62,7 +62,7 @@ export interface LeaseReply extends LeaseAddress {
   readonly verdict: LeaseVerdict
   /** The highest token that the voter knows. */
   readonly token: number
-  /** When to ask again after a refusal; 0 for not in this round. With `mismatch`: how long a term under the voter's settings lasts. */
+  /** When to retry after a refusal; 0 for not in this round. With `mismatch`: how long a term under the voter's settings lasts. */
   readonly waitMs: number
   /** The latest term that the voter knows of. */
   readonly holder?: HolderReport | undefined
@@ -70,7 +70,7 @@ export interface LeaseReply extends LeaseAddress {
   readonly isWanted?: boolean | undefined
 }
 
-/** Tells a refused candidate that the vote has been returned early, or that a new term has begun. */
+/** Notifies a refused candidate that the vote has been returned early, or that a new term has begun. */
 export interface LeaseVacancy extends LeaseAddress {
   /** The kind of message. */
   readonly kind: 'lease-vacancy'

@@ -38,8 +38,9 @@ export interface Topic<T = unknown, M = unknown> {
   /** The name given to `Cluster.topic`. */
   readonly name: string
   /**
-   * Sends up to 1 MiB of plain data, binary data and dates to the other members that subscribe. The message is queued
-   * within the call. The promise waits only under backpressure, and does not confirm delivery.
+   * Sends up to 1 MiB of plain data, bytes and dates to the other members that subscribe. A typed array must be
+   * a `Uint8Array`. The message is queued within the call. The promise waits only under backpressure, and does not
+   * confirm delivery.
    *
    * During start(), the message and the promise wait until the start has ended. A `local` subscriber gets it at once.
    * While a `seeds` function runs, the promise does not wait, since that function may await it.
@@ -50,7 +51,8 @@ export interface Topic<T = unknown, M = unknown> {
   publish(data: T): Promise<void>
   /**
    * From now on, each message of another member reaches the handler once and in its publisher's order, or is followed
-   * by a `gap`. The handler gets its own copy of the data. Returns a function that ends the subscription.
+   * by a `gap`. The handler gets its own copy of the data, in which bytes are a `Buffer`.
+   * Returns a function that ends the subscription.
    * A partition delays the gap, and can hide a publisher that starts and ends during it.
    *
    * Throws `ROLLCALL_OPTIONS`, `ROLLCALL_LIMIT` beyond 4,096 topics, and `ROLLCALL_STATE` for an observer.

@@ -2,7 +2,7 @@
  * Decides whether this member was away, and how old it is (W7 to W9).
  *
  * A stall shows as a late wake-up. A suspend may stop the monotonic clock, and then shows only as a jump of the wall
- * clock. The clocks cannot tell that from a correction. Peers can, because they accuse a member that does not run.
+ * clock. The clocks cannot distinguish that from a correction. Peers can, because they accuse a member that does not run.
  */
 import type { Counters } from '../counters.ts'
 import { suspicionSpan } from '../settings/formulas.ts'
@@ -162,7 +162,7 @@ export class Absences implements Task {
     if (forMs > 0 && forMs >= this.#removalMs) this.#noticeJump(now)
   }
 
-  /** Takes what peers have said about this member since the last call. */
+  /** Takes the accusations that peers have made against this member since the last call. */
   noticeAccusations(now: Instant): void {
     const { counters, memberRules } = this.#parts
     const wasRemoved = memberRules.removedAs !== this.#removedAs

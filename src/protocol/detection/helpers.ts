@@ -55,7 +55,7 @@ export class Helpers {
     this.#latestRelay = relay
   }
 
-  /** That helper is said to reach the target. */
+  /** That helper is reported to reach the target. */
   remember(target: string, helper: string): void {
     this.#reachedVia.delete(target)
     const [oldest] = this.#reachedVia.keys()

@@ -135,7 +135,7 @@ export class LinkChecks {
     return true
   }
 
-  /** Call from {@link LinkChecks.nextAt} on. Steps that a stall has delayed are not made up for. */
+  /** Call from {@link LinkChecks.nextAt} on. Steps that a stall has delayed are not caught up on. */
   duties(now: Instant): void {
     while (this.#open.size < AT_ONCE && this.#waiting.length > 0) this.#pingAndCheck(this.#waiting.pop() as Entry, now)
     for (const [peer, check] of this.#open) {

@@ -32,7 +32,7 @@ export interface ProbePolicy {
 export type ProbeCause =
   /** Its turn has come (P1, P8), or it is probed like that out of turn (P9, W3). */
   | 'round'
-  /** This member's own probe has just made it a suspect (S1), or an introduction had no room to say so (S4). */
+  /** This member's own probe has just made it a suspect (S1), or an introduction had no room for that update (S4). */
   | 'suspicion'
   /** Others suspect it (S5, S7), or report as running a peer that has never acked here (V2). */
   | 'witness'

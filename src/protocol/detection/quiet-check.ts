@@ -18,7 +18,7 @@ const PEERS_LIMIT = 64
 
 /**
  * Proves that no member joined or left during a possible suspend.
- * The proof is the digest in an ack, which says how long its sender's list has been unchanged. Every peer must give it,
+ * The proof is the digest in an ack, which states how long its sender's list has been unchanged. Every peer must give it,
  * because those on this machine were suspended too.
  */
 export class QuietCheck {

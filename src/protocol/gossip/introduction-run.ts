@@ -25,7 +25,7 @@ import {
 } from '../types.ts'
 import { pingRequest, plainPing } from './introduction.ts'
 
-/** How often a silent peer is pinged, and the attempt at which a helper is asked to reach it too. */
+/** How often a silent peer is pinged, and the attempt at which a helper probes it too. */
 export const ATTEMPTS = 8
 const HELPED_ATTEMPT = 4
 
@@ -67,7 +67,7 @@ export interface Outcome {
   readonly lastToAck: Address | undefined
   /** The credit ran out before all were pinged, or nobody has acked. */
   readonly isUndelivered: boolean
-  /** For some silent peer in the member table, no helper was asked. */
+  /** For some silent peer in the member table, no request was sent to a helper. */
   readonly isUnhelped: boolean
 }
 

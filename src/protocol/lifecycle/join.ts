@@ -3,7 +3,7 @@
  *
  * | Phase         | What happens                                         | Until                                        |
  * |---------------|------------------------------------------------------|----------------------------------------------|
- * | seeking       | ../lists/greetings.ts asks the seeds for a list (R1) | one arrives, or all seeds are this member    |
+ * | seeking       | ../lists/greetings.ts requests a seed's list (R1)    | one arrives, or all seeds are this member    |
  * | settling-name | the name's holder is probed, and no peer listed (N3) | there is none, as is usual, or it is silent  |
  * | introducing   | it pings each peer on the list with its claim (G7)   | peers have reached it at its address (V5)    |
  * | joined        | silent peers are still retried                       |                                              |
@@ -111,7 +111,7 @@ export class Join {
   }
 
   /**
-   * Peers would not accept this member's messages yet. One that has found it on a list can tell the others, but not while
+   * Peers would not accept this member's messages yet. One that has found it on a list can inform the others, but not while
    * they list another instance under its name.
    */
   get withholdsPeers(): boolean {
@@ -199,7 +199,7 @@ export class Join {
     this.onTimeout(now)
   }
 
-  /** Until when peers may list this member although it knows none of them, so that it could not tell them of a leave. */
+  /** Until when peers may list this member although it knows none of them, so that it could not notify them of a leave. */
   awaitsPeersUntil(now: Instant): number {
     if (this.#phase !== 'seeking' || this.#searchedAt === undefined) return now
     const { greetings, settings } = this.#parts

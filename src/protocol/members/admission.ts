@@ -9,15 +9,15 @@ import { isSameProcess, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable } from './table.ts'
 
 /**
- * Incarnations are clock times, so one that is further ahead of this member's clock than this was made up. Whoever is overruled by a
- * lower one can rise above it a moment later, so no number that a stranger chooses is the last word. A clock that was never set
+ * Incarnations are clock times, so one that is further ahead of this member's clock than this is forged. Whoever is overruled by a
+ * lower one can rise above it a moment later, so no number that an attacker chooses is final. A clock that was never set
  * is 56 years behind.
  */
 export const MOST_AHEAD_MS: number = 100 * 365.25 * 24 * 60 * 60 * 1000
 
 /**
- * Lives a second that are taken from another's list though they do not answer this member: others may reach them. Each is asked from
- * then on, and a list can be made up.
+ * Instances a second that are taken from another's list though they do not answer this member: others may reach them. Each is probed from
+ * then on, and a list can be forged.
  */
 export const UNREACHED_PER_SECOND = 0.2
 export const UNREACHED_AT_ONCE = 3

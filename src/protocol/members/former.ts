@@ -6,7 +6,7 @@ import type { MemberTable } from './table.ts'
 
 /** A member that was listed, answered probes, and failed. */
 export interface FormerMember {
-  /** Its last living claim. */
+  /** Its last claim as a member. */
   readonly claim: Claim
   readonly failedAgoMs: number
 }

@@ -1,5 +1,5 @@
 /**
- * Who has sent a packet, as far as this member can tell. Classifying changes nothing and sends nothing.
+ * Who has sent a packet, as far as this member can know. Classifying changes nothing and sends nothing.
  *
  * | Standing   | Sender                                 | Its claims count             | Replies                              |
  * |------------|----------------------------------------|------------------------------|--------------------------------------|
@@ -39,7 +39,7 @@ export interface Received {
   readonly recipient: Recipient | undefined
   /** The sender delivers its own claim to all peers, so this member need not gossip it (G9). */
   readonly isSelfDelivered: boolean
-  /** It says that this member has failed. */
+  /** It reports that this member has failed. */
   readonly reportsRemoval: boolean
 }
 

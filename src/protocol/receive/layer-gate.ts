@@ -1,4 +1,4 @@
-/** Hands the layers their packets, and tells them whether the sender counts as a member. */
+/** Hands the layers their packets, with a flag for whether the sender counts as a member. */
 import type { Layers } from '../layers.ts'
 import type { MemberTable } from '../members/table.ts'
 import { lingerMs } from '../settings/formulas.ts'

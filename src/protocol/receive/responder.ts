@@ -78,7 +78,7 @@ export class Responder {
     writer.bare(to, { kind: 'ack', sequence: counterPing, relayed: undefined, digest: members.digest(now) })
   }
 
-  /** Tells the sender what is held about a name, because it is behind (C3, C4, C7). */
+  /** Replies with what is held about a name, because it is behind (C3, C4, C7). */
   correct(entry: Entry, to: Address, allowance: Allowance, now: Instant): void {
     const { memberRules, greetings, writer, codec, gossip } = this.#parts
     if (entry.name === memberRules.self.name ? !memberRules.announced : greetings.isBack(now)) return

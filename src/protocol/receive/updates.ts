@@ -31,7 +31,7 @@ export class UpdateIntake {
     this.#parts = parts
   }
 
-  /** Returns the *rumours*: what an unverified sender says of other new instances. See {@link validateRumours}. */
+  /** Returns the *rumours*: what an unverified sender reports about other new instances. See {@link validateRumours}. */
   admit(received: Received, now: Instant): readonly Update[] {
     const rumours: Update[] = []
     if (received.entry?.verdict === 'gone') this.#onRemovedName(received.entry, received, now)
