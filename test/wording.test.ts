@@ -2,12 +2,9 @@
 import { describe, expect, it } from 'vitest'
 import { statRules } from '../src/cluster/prometheus.ts'
 import { read, repositoryFiles } from './repository.ts'
+import { NONSTANDARD } from './terms.ts'
 
 const COMMENT_OR_STRING = /\/\*[^]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g
-
-/** Terms for which the manual has a standard one. */
-const NONSTANDARD =
-  /\b(life|lives|living|(un)?seal(s|ed)?|opens it|(stands?|stood) still|mends?|strangers?|says?|said|hears?|heard|news|greet(s|ed|ings?)?|good-bye|namesakes?|anew|in vain)\b/i
 
 /** Environment variables, which look like codes. */
 const VARIABLES = ['ROLLCALL_SEEDS']

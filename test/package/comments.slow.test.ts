@@ -1,5 +1,6 @@
 /** An editor explains each public name, from the comments in the built declarations. */
 import { describe, expect, it } from 'vitest'
+import { NONSTANDARD } from '../terms.ts'
 import { publicNames } from './public-names.ts'
 
 /** By file. A name also stands for its members. */
@@ -75,6 +76,36 @@ const NEVER_SHOWN: Exemptions = {
   'src/layers/evidence/codec.ts': ['Evidence', 'EvidenceReply', 'EvidenceRequest'],
 }
 
+/** These files also date from 0.2, and keep its terms. Add nothing here: reword the comment. */
+const WITH_OLD_TERMS: ReadonlySet<string> = new Set([
+  'sim/arbitraries.ts',
+  'sim/kernel/faults.ts',
+  'sim/kernel/moments.ts',
+  'sim/play/report.ts',
+  'sim/play/shrink.ts',
+  'sim/scenario/scenario.ts',
+  'sim/service/host.ts',
+  'sim/simulation/datagrams.ts',
+  'sim/simulation/simulation.ts',
+  'sim/simulation/stranger.ts',
+  'src/client/member.ts',
+  'src/cluster/bounds.ts',
+  'src/cluster/cluster.ts',
+  'src/cluster/keys.ts',
+  'src/cluster/options.ts',
+  'src/cluster/stats.ts',
+  'src/errors.ts',
+  'src/protocol/counters.ts',
+  'src/protocol/outbox.ts',
+  'src/protocol/settings/settings.ts',
+  'src/protocol/types.ts',
+  'src/surroundings.ts',
+  'src/wire/key-ring.ts',
+])
+
+/** Code and links hold API names, which may use any term. "It lives" is the ordinary verb. */
+const UNCHECKED = /```[^]*?```|`[^`]*`|\{@link[^}]*\}|\bit lives\b/g
+
 const OPTION = /^(?:\w*(?:Options|Constraints|Choices)|Program|Backend)\./
 
 function labelOf({ file, name }) {
@@ -112,6 +143,12 @@ describe('The public names', () => {
   it('have a comment', () => {
     const uncommented = names.filter(({ comment }) => comment === '')
     expect(compare(uncommented, UNCOMMENTED, NEVER_SHOWN)).toEqual({ missing: [], needlessExemptions: [] })
+  })
+
+  it('are explained in the terms of the manual', () => {
+    const checked = names.filter(({ file }) => !WITH_OLD_TERMS.has(file))
+    const nonstandard = checked.filter(({ comment }) => NONSTANDARD.test(comment.replaceAll(UNCHECKED, '')))
+    expect(nonstandard.map(labelOf)).toEqual([])
   })
 
   it('state their default, if they are options', () => {
