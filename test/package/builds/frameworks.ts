@@ -21,7 +21,7 @@ export const FRAMEWORKS: Readonly<Record<string, Framework>> = {
       'next@16.5.3',
       'react@19.3.1',
       'react-dom@19.3.1',
-      'typescript@7.1.2',
+      'typescript@5.9.3',
       '@types/node@26.6.13',
       '@types/react@19.3.5',
     ],
