@@ -89,7 +89,7 @@ export const DELAYED_DETECTION: Excuse = {
 
 export const NEVER_MET: Excuse<ClusterCase> = {
   guarantee: 'Lists are eventually consistent',
-  limit: 'the sides need a seed that connects them if they never met',
+  limit: 'sides that never met need a seed that connects them',
   applies({ world: { running, seeds }, listedAt }) {
     const hasMetAll = (one: Process): boolean =>
       running.every((other) => other === one || listedAt(one, other) !== undefined)
