@@ -14,7 +14,10 @@ describe('Values of another realm', () => {
     await town.settled(sender.setMetadata(value))
     await town.run(1000)
     const expected = { list: [{ bytes: Uint8Array.of(7) }] }
-    expect([receiver.member(sender.self.name).metadata, ...received]).toEqual([expected, expected])
+    expect([receiver.member(sender.self.name).metadata, ...received]).toEqual([
+      expected,
+      { list: [{ bytes: Buffer.of(7) }] },
+    ])
   })
 
   it('serve as options and keys', () => {

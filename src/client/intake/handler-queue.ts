@@ -135,13 +135,16 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     this.holds.release()
   }
 
-  /** Decodes the message, and passes it to {@link run} unless it is skipped. */
+  /** Decodes the message, and passes it to {@link run} unless it cannot be read. */
   protected abstract begin(item: Item, stage: Stage): void
 
   protected abstract drop(item: Item, cause: DropCause): void
 
   /** Its caller waits for a reply, so it begins even after the cutoff. */
   protected abstract isRequest(item: Item): boolean
+
+  /** Its caller has given up while it waited. */
+  protected abstract isCancelled(item: Item): boolean
 
   /** Whether its sender can be made to wait. */
   protected abstract canHold(item: Item): boolean
@@ -207,6 +210,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     if (this.#stalledMs > this.#patienceMs && this.concurrency < Infinity) this.#patienceMs = 2 * this.#stalledMs
     this.#stalledMs = 0
     if (!('payload' in entry)) entry.emit()
+    else if (this.isCancelled(entry)) this.holds.onProgress()
     else if (entry.stage !== STAGE.late || this.isRequest(entry)) this.begin(entry, entry.stage)
     else if (cutoff.allows(isUrgent ? 0 : this.#durationMs)) this.begin(entry, STAGE.begun)
     else this.drop(entry, 'late')

@@ -37,7 +37,7 @@ export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
   }
 
   protected begin(arrival: Arrival<M>, stage: Stage): void {
-    const message = arrival.recipients?.request.isSkipped === true ? undefined : arrival.open()
+    const message = arrival.open()
     if (message !== undefined) this.run(arrival, stage, message.data, () => this.#call(message))
   }
 
@@ -48,6 +48,10 @@ export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
 
   protected isRequest({ how }: Arrival<M>): boolean {
     return how === 'ask'
+  }
+
+  protected isCancelled({ recipients }: Arrival<M>): boolean {
+    return recipients?.request.isSkipped === true
   }
 
   protected canHold({ how }: Arrival<M>): boolean {
