@@ -1,9 +1,9 @@
 /** Tests the user's queries after a first save, for the mistakes that would show only when a key moves. */
-import { types } from 'node:util'
+import { isDeepStrictEqual, types } from 'node:util'
 import { isPlainObject } from '../input/realm.ts'
 import type { Batch } from './batch.ts'
 import type { Copy, CopyParts, Loaded } from './copy.ts'
-import { isSame, outline, type Part, partsOf, pathOf, valueAt } from './outline.ts'
+import { type Part, partsOf, pathOf, valueAt } from './outline.ts'
 import { CODES, failure } from './request.ts'
 
 const IGNORES_EXPECTED =
@@ -15,6 +15,7 @@ export class StoreCheck<State extends object> {
   readonly #parts: CopyParts<State>
   #isSaveTested = false
   #ignoresExpected = false
+  #mayClone = true
 
   constructor(parts: CopyParts<State>) {
     this.#parts = parts
@@ -37,10 +38,11 @@ export class StoreCheck<State extends object> {
     try {
       const toRestore = partsOf(saved.state).filter(({ value }) => classOf(value) !== undefined)
       const untested = [...batch.keys()].filter(({ job }) => job.check?.restores !== 'yes')
-      if (!this.#isSaveTested) {
+      const clone = this.#isSaveTested ? undefined : this.#cloneOf(saved.state)
+      if (!this.#isSaveTested && (clone !== undefined || mayReload)) {
         this.#isSaveTested = true
         // A save may fail for its empty log, which proves nothing.
-        this.#ignoresExpected = await this.#acceptsWrongVersion(copy, saved).catch(() => (copy.unload(), false))
+        this.#ignoresExpected = await this.#acceptsWrongVersion(copy, saved, clone).catch(() => (copy.unload(), false))
         if (this.#ignoresExpected)
           for (const call of batch.keys()) call.reject(failure(CODES.uncertain, IGNORES_EXPECTED))
       }
@@ -60,15 +62,27 @@ export class StoreCheck<State extends object> {
     }
   }
 
-  async #acceptsWrongVersion(copy: Copy<State>, { state, version }: Loaded<State>): Promise<boolean> {
+  /** Undefined if a clone would differ, as that of a class's instance does. */
+  #cloneOf(state: State): State | undefined {
+    if (!this.#mayClone) return undefined
+    try {
+      const clone = structuredClone(state)
+      if (isDeepStrictEqual(clone, state)) return clone
+    } catch {
+      // It has a function or a proxy.
+    }
+    this.#mayClone = false
+    return undefined
+  }
+
+  async #acceptsWrongVersion(copy: Copy<State>, { state, version }: Loaded<State>, clone?: State): Promise<boolean> {
     const { database, nextVersion } = this.#parts
     const isStored = async (sent: string): Promise<boolean> =>
       (await database.version(copy.key, CODES.uncertain)) === sent
-    const before = outline(state)
     const [first, second] = [nextVersion(version), nextVersion(version)]
-    if (!(await database.trySave(copy.key, state, { expected: nextVersion(version), version: first }))) {
+    if (!(await database.trySave(copy.key, clone ?? state, { expected: nextVersion(version), version: first }))) {
       // A refused save may leave the state unfit for the next one.
-      if (!isSame(before, outline(state))) copy.unload()
+      if (clone === undefined) copy.unload()
       return false
     }
     try {
