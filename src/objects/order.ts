@@ -12,6 +12,21 @@ export interface Servers {
   has(instance: string): boolean
 }
 
+/** It serves a method that the key's owner lacks. */
+export interface Substitute {
+  readonly instance: string
+  readonly until: number
+}
+
+/** A write that no host serves lets those of other methods go to the instances that have returned it. */
+interface Aside {
+  readonly servers: Servers
+  readonly instances: ReadonlySet<string>
+}
+
+/** It bounds the search for the next write. */
+const MOST_ASIDE = 1000
+
 interface Round {
   readonly id: number
   readonly owner: Member
@@ -21,6 +36,8 @@ interface Round {
   isClosed: boolean
   /** Of the latest write. If the owner lacks that method, a write of another one would overtake it. */
   servers: Servers
+  /** Of the latest write. */
+  place: number
 }
 
 /** The open writes of one key. */
@@ -32,6 +49,7 @@ interface Lane {
   nextPlace: number
   /** The place of the latest write that has succeeded. */
   savedPlace: number
+  substitute: Substitute | undefined
 }
 
 interface Shared {
@@ -61,6 +79,7 @@ export class Turn {
   readonly #lane: Lane
   readonly #place: number
   #wake: (() => void) | undefined
+  #aside: Aside | undefined
 
   constructor(shared: Shared, lane: Lane) {
     this.#shared = shared
@@ -74,11 +93,24 @@ export class Turn {
     return this.#lane.savedPlace > this.#place
   }
 
+  /** While the key has open writes, all go there. Each change of the owner would cost a pause and a load. */
+  get substitute(): Substitute | undefined {
+    return this.#lane.substitute
+  }
+
+  set substitute(substitute: Substitute) {
+    this.#lane.substitute = substitute
+  }
+
   /** The round in which it must now be sent. Undefined if it has to wait. */
   take(owner: Member, servers: Servers): number | undefined {
     const lane = this.#lane
-    if (this.#first !== this || (lane.round !== undefined && !mayJoin(lane.round, owner, servers))) return undefined
-    const round = (lane.round ??= { id: this.#shared.nextRound++, owner, open: 0, isClosed: false, servers })
+    const place = this.#place
+    if (lane.round !== undefined && (lane.round.place > place || !mayJoin(lane.round, owner, servers))) return undefined
+    if (this.#first((aside) => aside.servers !== servers && aside.instances.has(owner.instance)) !== this)
+      return undefined
+    const round = (lane.round ??= { id: this.#shared.nextRound++, owner, open: 0, isClosed: false, servers, place })
+    round.place = place
     round.open++
     round.servers = servers
     lane.unsent.delete(this)
@@ -96,6 +128,14 @@ export class Turn {
       })
       const timer: Timer = this.#shared.timer(Math.ceil(ms), wake, { unref: false })
     })
+  }
+
+  /** Lets later writes pass during that pause. It may be overtaken afterwards. */
+  async stepAside(aside: Aside, pause: Promise<void>): Promise<void> {
+    this.#aside = aside
+    this.#wakeFirst()
+    await pause
+    this.#aside = undefined
   }
 
   onSaved(): void {
@@ -117,8 +157,12 @@ export class Turn {
     if (lane.round === undefined && lane.unsent.size === 0) this.#shared.lanes.delete(lane.key)
   }
 
-  get #first(): Turn | undefined {
-    return this.#lane.unsent.values().next().value
+  /** The first unsent write that cannot be passed. */
+  #first(mayPass?: (aside: Aside) => boolean): Turn | undefined {
+    let left = MOST_ASIDE
+    for (const turn of this.#lane.unsent)
+      if (turn.#aside === undefined || mayPass?.(turn.#aside) === false || left-- === 0) return turn
+    return undefined
   }
 
   #leaveRound(): void {
@@ -131,13 +175,13 @@ export class Turn {
   }
 
   #wakeFirst(): void {
-    const first = this.#lane.unsent.size > 0 ? this.#first : undefined
+    const first = this.#lane.unsent.size > 0 ? this.#first() : undefined
     if (first !== undefined) first.#wake?.()
   }
 }
 
 function laneOf(key: string): Lane {
-  return { key, unsent: new Set(), round: undefined, nextPlace: 0, savedPlace: -1 }
+  return { key, unsent: new Set(), round: undefined, nextPlace: 0, savedPlace: -1, substitute: undefined }
 }
 
 function mayJoin(round: Round, { instance }: Member, servers: Servers): boolean {

@@ -13,6 +13,10 @@ const [FIRST, SECOND] = ownersOf([{ name: 'a' }, { name: 'b' }], 'k', { count: 2
 const startTrio = (start, own = (_table) => ({}), rest = {}) =>
   start({ members: NAMES, settings: (table, name) => ({ hosts, ...(name === FIRST && own(table)) }), ...rest })
 
+/** A second write, which only those members have. */
+const putOn = (names) => (objects, name) =>
+  names.includes(name) && { put: objects.write('put', (list, item) => list.push(item)) }
+
 /** Calls `add` at that interval, and awaits none. */
 const addEvery = (ms, count) => (own) =>
   Promise.all(range(count).map((item) => sleep(ms * item).then(() => outcome(own.add('k', item)))))
@@ -86,6 +90,60 @@ export const RESENDING = {
       Promise.all([add, put, add, put].map((method, item) => outcome(method('k', item)))),
     )
     expect([errorsOf(results), table.stored()]).toEqual([[], range(4)])
+  },
+
+  async 'a method that the owner lacks does not stall a busy key'(start) {
+    const { sim, table } = await startTrio(start, undefined, { methods: putOn(['caller', SECOND]) })
+    const began = sim.now
+    const results = await sim.call('caller', ({ add, put }) =>
+      Promise.all(range(200).map((item) => sleep(item).then(() => outcome((item % 2 ? add : put)('k', item))))),
+    )
+    expect([errorsOf(results), table.stored()]).toEqual([[], range(200)])
+    expect(sim.now - began).toBeLessThan(400)
+  },
+
+  async 'a write that no host serves does not stall its key'(start) {
+    const { sim, table } = await startTrio(start, undefined, { methods: putOn(['caller']) })
+    const began = sim.now
+    const results = await sim.call('caller', ({ add, put }) =>
+      Promise.all([put, put, add, put, add].map((method, item) => outcome(method('k', item)))),
+    )
+    const error = { code: 'ROLLCALL_NO_MEMBER', mayHaveRun: false }
+    expect([errorsOf(results), table.stored()]).toMatchObject([
+      [error, error, error],
+      [2, 4],
+    ])
+    expect(sim.now - began).toBeLessThan(500)
+  },
+
+  async 'writes of two methods keep their order while they wait for a host'(start) {
+    const settings = (_table, name) => (name === 'worker' ? {} : NO_DATABASE)
+    const { sim, table } = await start({ members: ['a', 'b'], settings, methods: putOn(['a', 'worker']) })
+    const { add, put } = sim.service('a')
+    const results: Promise<unknown>[] = []
+    for (const item of range(20)) {
+      results.push(outcome((item % 2 ? add : put)('k', item)))
+      await sim.run(17)
+    }
+    sim.add('worker')
+    expect([errorsOf(await sim.settle(Promise.all(results))), table.stored()]).toEqual([[], range(20)])
+  },
+
+  async 'a leave finishes the writes that wait for their turn, and no loop prolongs it'(start) {
+    const settings = (table) => ({ hosts, save: (...args) => sleep(5).then(() => table.save(...args)) })
+    for (const leaver of ['caller', FIRST]) {
+      const { sim, table } = await start({ members: NAMES, settings, methods: putOn(NAMES) })
+      const { add, put } = sim.service(leaver)
+      const results = [add('k', 0), put('k', 1)].map(outcome)
+      const loop = () => outcome(add('other', 0)).then(({ error }) => error ?? loop())
+      void loop()
+      void sim.cluster(leaver).leave()
+      await sim.run(1)
+      results.push(outcome(add('k', 2)))
+      await sim.run(1500)
+      expect([table.stored(), sim.cluster(leaver).state]).toEqual([range(3), 'closed'])
+      expect(errorsOf(await Promise.all(results))).toEqual([])
+    }
   },
 
   async 'a write that waits for an earlier one in vain has not run'(start) {
