@@ -2,7 +2,7 @@
  * Bounds the open queries after an overload, so that it ends.
  *
  * A query that has timed out usually stays in the client's queue, and the next call adds another. Or a load gets through
- * that queue, and the save after it does not. So any timeout cuts the bounds to one, and they grow as queries succeed.
+ * that queue, and the save after it does not. So timeouts cut the bounds to one, and they grow as queries succeed.
  * Loads have their own bound, since a thousand quick saves say nothing about how many loads fit. Saves never wait: the
  * loaded objects bound them, and one that fails costs another load.
  */
@@ -30,6 +30,15 @@ export interface QueryLimitParts {
   readonly timeoutMs: number
 }
 
+/** Between the limits of one kind. */
+interface Shared {
+  /** When a query that may have been in a queue has last timed out. */
+  overdueAt: number
+  /** When the youngest query began that has succeeded. */
+  passedAt: number
+  readonly onOverload: (failedAfterMs: number) => void
+}
+
 /** A failure that takes so much longer than the fastest success is probably the client's own timeout. */
 const SLOW_FAILURE_MS = 250
 
@@ -43,15 +52,20 @@ const FIRST_PAUSE = 0.1
 const CALM = 3
 
 export function queryLimitsOf(parts: QueryLimitParts): Readonly<Record<QueryName, QueryLimit>> {
-  const create = (): QueryLimit =>
-    new QueryLimit(parts, (ms) => Object.values(limits).forEach((limit) => limit.cut(ms)))
-  const limits: Record<QueryName, QueryLimit> = { load: create(), save: create(), version: create() }
+  const shared: Shared = {
+    overdueAt: -Infinity,
+    passedAt: -Infinity,
+    onOverload: (ms) => Object.values(limits).forEach((limit) => limit.cut(ms)),
+  }
+  const create = (name: QueryName): QueryLimit => new QueryLimit(name, parts, shared)
+  const limits = { load: create('load'), save: create('save'), version: create('version') }
   return limits
 }
 
 export class QueryLimit {
   readonly #parts: QueryLimitParts
-  readonly #onOverload: (failedAfterMs: number) => void
+  readonly #name: QueryName
+  readonly #shared: Shared
   /** Value: its timeout. Bound: `maxLoaded`. */
   readonly #waiting = new Map<Waiter, Timer>()
   #limit = Infinity
@@ -73,9 +87,10 @@ export class QueryLimit {
   #answeredAt = -Infinity
   #heldAt = 0
 
-  constructor(parts: QueryLimitParts, onOverload: (failedAfterMs: number) => void) {
+  constructor(name: QueryName, parts: QueryLimitParts, shared: Shared) {
+    this.#name = name
     this.#parts = parts
-    this.#onOverload = onOverload
+    this.#shared = shared
     this.#pauseMs = FIRST_PAUSE * parts.timeoutMs
   }
 
@@ -129,7 +144,8 @@ export class QueryLimit {
     this.#harmlessMs = Math.min(HARMLESS_DELAY * timeoutMs, failedAfterMs / 4)
   }
 
-  #onSuccess({ place }: OpenQuery, tookMs: number): void {
+  #onSuccess({ place, beganAt }: OpenQuery, tookMs: number): void {
+    this.#shared.passedAt = Math.max(this.#shared.passedAt, beganAt)
     if (place <= this.#cutPlace) return
     this.#fastestMs = Math.min(this.#fastestMs ?? Infinity, tookMs)
     this.#succeededPlace = Math.max(this.#succeededPlace, place)
@@ -143,9 +159,15 @@ export class QueryLimit {
 
   #onOverdue(query: OpenQuery): void {
     if (query.place <= this.#cutPlace) return
+    const shared = this.#shared
     // Then it is no queue that holds it up, but a lock on its row, or a broken connection.
-    if (this.#succeededPlace > query.place) this.#release(query)
-    else this.#onOverload(this.#parts.now() - query.beganAt)
+    const isPassed = this.#succeededPlace > query.place || (this.#name === 'save' && shared.passedAt > query.beganAt)
+    if (isPassed) return this.#release(query)
+    // A queue delays several at once.
+    const isAlone = shared.overdueAt <= query.beganAt
+    shared.overdueAt = this.#parts.now()
+    if (isAlone) this.#release(query)
+    else shared.onOverload(shared.overdueAt - query.beganAt)
   }
 
   #release(query: OpenQuery): void {
