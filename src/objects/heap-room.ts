@@ -22,6 +22,10 @@ const SMALL = 1 / 16
 /** Measuring lets other work run after this time. The rest is paid at the next check. */
 const SLICE_MS = 4
 const VALUE_BYTES = 8
+/** A private field, what compilers turn one into, or a built-in class. */
+const HIDING = /#[\p{ID_Start}_$]|\(this, _|\.set\(this\b|\[native code\]/u
+
+const openPrototypes = new WeakMap<object, boolean>()
 
 export class HeapRoom {
   readonly #heap: () => HeapUse
@@ -72,14 +76,24 @@ export class HeapRoom {
   }
 }
 
-/** Bytes may or may not count against the limit. Nothing bounds the instance of a class, or a state beyond its outline. */
+/** Bytes may or may not count against the limit. Nothing bounds private fields, or a state beyond its outline. */
 function sizeOf(state: object): Size {
-  const shown = outline(state)
+  const shown = outline(state, hidesNothing)
   let leastBytes = VALUE_BYTES * shown.values.length
   let outsideBytes = 0
   for (const value of shown.values) {
     if (typeof value === 'string') leastBytes += value.length
     else if (ArrayBuffer.isView(value)) outsideBytes += value.byteLength
   }
-  return { leastBytes, mostBytes: isWhole(shown) ? leastBytes + outsideBytes : Infinity }
+  return { leastBytes, mostBytes: isWhole(shown, hidesNothing) ? leastBytes + outsideBytes : Infinity }
+}
+
+/** Whether its own fields are all that an instance has. Only the source of its classes shows private fields. */
+function hidesNothing(instance: object): boolean {
+  const prototype: object | null = Object.getPrototypeOf(instance)
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return true
+  return openPrototypes.getOrInsertComputed(prototype, () => {
+    const type: unknown = Object.getOwnPropertyDescriptor(prototype, 'constructor')?.value
+    return typeof type === 'function' && !HIDING.test(Function.prototype.toString.call(type)) && hidesNothing(prototype)
+  })
 }

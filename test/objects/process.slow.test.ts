@@ -44,6 +44,8 @@ async function inSmallHeap(load, program) {
 it.each([
   ['plain data', 'Array(65_536).fill(0.5)'],
   ['a class', 'new (class { #hidden = Array(65_536).fill(0.5) })()'],
+  ['a subclass', 'new (class extends (class { #hidden = Array(65_536).fill(0.5) }) { size = 1 })()'],
+  ['a class with public fields', 'new (class { items = Array(65_536).fill(0.5) })()'],
 ])('Idle objects of %s do not fill the heap', async (_, load) => {
   expect(await inSmallHeap(load, 'for (let key = 0; key < 400; key++) await read(`k${key}`)')).toBe('400\n')
 })

@@ -38,9 +38,12 @@ async function coldStart(start, patienceMs) {
   expect(results.length).toBeGreaterThan(200)
 }
 
+const deadlock = () => sleep(600).then(() => Promise.reject(new Error('deadlock detected')))
+
 /** Each query takes 200 ms, however many are open. Those that `hangs` selects never settle. */
-async function startRemote(start, hangs) {
+async function startRemote(start, hangs, more = {}) {
   const settings = (table) => ({
+    ...more,
     load: (key) => (hangs(key) ? new Promise(() => {}) : sleep(200).then(() => table.load(key))),
   })
   const { sim, names } = await start({ members: 1, settings })
@@ -57,7 +60,7 @@ async function startRemote(start, hangs) {
 }
 
 /** A heap of 1 MB, in which each loaded key takes `bytesOf(key)` until the next collection. */
-async function startHeap(start, bytesOf) {
+async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
   const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0 }
   const used = () => heap.own + heap.garbage + [...heap.open].reduce((sum, key) => sum + bytesOf(key), 0)
   function settings(_table, _name, cluster) {
@@ -69,7 +72,7 @@ async function startHeap(start, bytesOf) {
       async load(key) {
         heap.open.add(key)
         heap.peak = Math.max(heap.peak, used())
-        return { state: ['x'.repeat(bytesOf(key))] }
+        return { state: stateOf('x'.repeat(bytesOf(key))) }
       },
       unload: (key) => (heap.open.delete(key), (heap.garbage += bytesOf(key))),
     }
@@ -100,23 +103,38 @@ export const RECOVERY = {
 
   async 'a call that finds no room for its load fails safely'(start) {
     const { burst } = await startRemote(start, () => true)
-    await burst(1)
+    await burst(2)
     const { errors } = await burst(20)
     const error = { remote: { code: 'OBJECT_NOT_LOADED' }, mayHaveRun: false }
     expect(errors).toMatchObject(range(20).map(() => error))
   },
 
-  async 'one hung query slows no other'(start) {
-    const { sim, names, burst } = await startRemote(start, (key) => key === 'locked')
-    const locked = outcome(sim.service(names[0]).all('locked'))
+  async 'locked rows slow no other query'(start) {
+    const { sim, names, burst } = await startRemote(start, (key) => key.startsWith('locked'))
+    const locked = Promise.all(range(2).map((row) => outcome(sim.service(names[0]).all(`locked${row}`))))
     await burst(1)
     await sim.settle(locked)
     expect((await burst(100)).tookMs).toBeLessThan(300)
   },
 
-  async 'the bound is lifted after a quiet time'(start) {
-    const { sim, burst } = await startRemote(start, (key) => key === 'k0')
+  async 'slow failures without a queue slow no other query'(start) {
+    const { sim, names, burst } = await startRemote(start, (key) => key === 'hung', { save: deadlock })
+    for (const key of ['k', 'k', 'hung']) await sim.call(names[0], ({ add }) => outcome(add(key)))
+    expect((await burst(100)).tookMs).toBeLessThan(300)
+  },
+
+  async 'saves that fail while loads succeed slow no other query'(start) {
+    const { sim, names, burst } = await startRemote(start, () => false, { save: deadlock })
+    const writes = Promise.all(['one', 'two'].map((key) => outcome(sim.service(names[0]).add(key))))
+    await sim.run(250)
     await burst(1)
+    await sim.settle(writes)
+    expect((await burst(100)).tookMs).toBeLessThan(300)
+  },
+
+  async 'the bound is lifted after a quiet time'(start) {
+    const { sim, burst } = await startRemote(start, (key) => key === 'k0' || key === 'k1')
+    await burst(2)
     await sim.run(31_000)
     expect((await burst(100)).tookMs).toBeLessThan(300)
   },
@@ -133,7 +151,11 @@ export const RECOVERY = {
   },
 
   async 'the service’s own data displaces no small object'(start) {
-    const { sim, heap, read, loads } = await startHeap(start, () => 100)
+    class Room {
+      text = ''
+    }
+    const stateOf = (text) => [Object.assign(new Room(), { text })]
+    const { sim, heap, read, loads } = await startHeap(start, () => 100, stateOf)
     const keys = range(50).map((index) => `k${index}`)
     await read(keys)
     heap.own = 790_000
