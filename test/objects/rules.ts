@@ -146,4 +146,45 @@ export const RULES = {
     for (const _ of range(2)) await call('a', 'add')
     expect(JSON.parse(table.stored()).saves).toBe(2)
   },
+
+  async 'that test leaves no trace in an instance of a class'(start) {
+    class Room {
+      saves = 0
+    }
+    const more = (table) => ({
+      load: (key) =>
+        table.load(key).then(({ state, version }) => ({ state: Object.assign(new Room(), state), version })),
+      save: (key, room, change) => table.save(key, { saves: ++room.saves }, change),
+    })
+    const { table, call } = await startJson(start, () => {}, { more })
+    for (const _ of range(2)) await call('a', 'add')
+    expect([table.stored(), table.counts.save]).toEqual([{ saves: 2 }, 3])
+  },
+
+  async 'that test fails no write of an instance beside a slow load'(start) {
+    class List extends Array {}
+    const settings = (table) => ({
+      load: (key) => sleep(3000).then(async () => ({ ...(await table.load(key)), state: List.from(table.stored()) })),
+    })
+    const { sim } = await start({ members: ['a'], settings })
+    expect(errorsOf(await sim.call('a', addAll(range(20))))).toEqual([])
+  },
+
+  async 'a repeated write may reply with a state that hides parts, with one warning'(start) {
+    function join(game, name) {
+      if (!game.players.some((player) => player.name === name)) game.players.push({ name, hand: [] })
+      return { deck: [], players: game.players.map((player) => ({ ...player, hand: null })) }
+    }
+    const { table, call, warnings } = await startJson(start, join)
+    table.rows.set('k', { state: '{"deck":[2],"players":[{"name":"ada","hand":[1]}]}', version: '1' })
+    for (const _ of range(12)) expect(await call('a', 'add', 'k', 'ada')).toHaveProperty('value')
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('"list.put" has changed nothing') }])
+  },
+
+  async 'a write that returns a new state fails on a stored key too'(start) {
+    const leave = (room, name) => ({ players: room.players.filter((player) => player !== name) })
+    const { table, call } = await startJson(start, leave)
+    table.rows.set('k', { state: '{"players":["ada","bob"]}', version: '1' })
+    expectFailure(await call('a', 'add', 'k', 'ada'), undefined, 'in place')
+  },
 } satisfies Record<string, Guarantee>
