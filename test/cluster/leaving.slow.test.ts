@@ -94,7 +94,7 @@ describe.each([
     expect(leaver.member(name).state).toBe('alive')
   })
 
-  it('handles the messages of a peer that joins meanwhile, as those of an unlisted sender', async () => {
+  it('answers a peer that joins meanwhile as an unlisted sender, and begins no handler for its topic', async () => {
     const { sim, leaver, leave } = await beforeLongLeave()
     const rows = []
     leaver.on('message', ({ from, reply }) => reply(from.state))
@@ -107,7 +107,7 @@ describe.each([
     void newcomer.topic('rows').publish(1)
     expect(await sim.settle(newcomer.ask(leaver.self.name, 'state?'))).toBe('left')
     await sim.run(317)
-    expect([rows, leaver.member(podName(5))]).toEqual([[[1, 'left']], undefined])
+    expect([rows, leaver.member(podName(5))]).toEqual([[], undefined])
   })
 
   it('shows a sender as gone that has left during the drain', async () => {
