@@ -5,28 +5,16 @@ import { isSame, isWhole, outline } from './outline.ts'
 
 /** A method's first runs may change nothing, and so show nothing. */
 const MOST_TRIALS = 10
-/** A state may have cycles. */
-const MOST_DEPTH = 8
 
 const RETURNS_STATE =
   'a write has returned a new state, and has changed nothing; change the state in place, as with Object.assign(state, next). ' +
   'If that result is only a reply, wrap it, as in { reply }'
-
-const MAY_RETURN_STATE =
-  'has changed nothing, and has returned its state with parts left empty; that result is not saved. ' +
-  'To empty those parts, change the state in place. If the result is only a reply, wrap it, as in { reply }'
 
 /** One for each write method. */
 export class WriteCheck {
   /** Whether it is still unknown if `load` restores what this method stores. See `StoreCheck`. */
   restores: 'unknown' | 'yes' | 'no' = 'unknown'
   #trials = MOST_TRIALS
-  #warn: ((problem: string) => void) | undefined
-
-  /** `warn` is called at most once. */
-  constructor(warn: (problem: string) => void) {
-    this.#warn = warn
-  }
 
   run<State extends object>(state: State, write: (state: State, input: unknown) => unknown, input: unknown): unknown {
     if (this.#trials === 0) return write(state, input)
@@ -34,12 +22,8 @@ export class WriteCheck {
     const result = write(state, input)
     // What the outline does not show may have changed.
     const isUnchanged = isWhole(before) && !before.values.some(ArrayBuffer.isView) && isSame(before, outline(state))
-    if (isUnchanged && isNextState(state, result, input)) {
-      if (!isRedacted(state, result, MOST_DEPTH)) throw new TypeError(RETURNS_STATE)
-      // A repeated write may reply like that. If it is a reducer, a later run may still show it.
-      this.#warn?.(MAY_RETURN_STATE)
-      this.#warn = undefined
-    } else this.#trials = isUnchanged ? this.#trials - 1 : 0
+    if (isUnchanged && isNextState(state, result, input)) throw new TypeError(RETURNS_STATE)
+    this.#trials = isUnchanged ? this.#trials - 1 : 0
     return result
   }
 }
@@ -55,20 +39,6 @@ function isNextState(state: object, result: unknown, input: unknown): boolean {
   const hasSameShape = (key: string): boolean => Object.hasOwn(result, key) && isLike(state[key], result[key])
   if (keys.length !== Object.keys(result).length || !keys.every(hasSameShape)) return false
   return keys.some((key) => !isDeepStrictEqual(state[key], result[key]))
-}
-
-/** Whether `shown` only empties or omits parts of that value, as a reply does that hides secrets. */
-function isRedacted(value: unknown, shown: unknown, depth: number): boolean {
-  if (isBlank(shown) || isDeepStrictEqual(value, shown)) return true
-  if (depth === 0) return false
-  if (Array.isArray(value) && Array.isArray(shown))
-    return value.length === shown.length && shown.every((item, at) => isRedacted(value[at], item, depth - 1))
-  if (!isPlainObject(value) || !isPlainObject(shown)) return false
-  return Object.keys(shown).every((key) => Object.hasOwn(value, key) && isRedacted(value[key], shown[key], depth - 1))
-}
-
-function isBlank(value: unknown): boolean {
-  return value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0)
 }
 
 /** A reply such as `{ players: 2 }` is no state. */

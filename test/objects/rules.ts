@@ -170,15 +170,10 @@ export const RULES = {
     expect(errorsOf(await sim.call('a', addAll(range(20))))).toEqual([])
   },
 
-  async 'a repeated write may reply with a state that hides parts, with one warning'(start) {
-    function join(game, name) {
-      if (!game.players.some((player) => player.name === name)) game.players.push({ name, hand: [] })
-      return { deck: [], players: game.players.map((player) => ({ ...player, hand: null })) }
-    }
-    const { table, call, warnings } = await startJson(start, join)
-    table.rows.set('k', { state: '{"deck":[2],"players":[{"name":"ada","hand":[1]}]}', version: '1' })
-    for (const _ of range(12)) expect(await call('a', 'add', 'k', 'ada')).toHaveProperty('value')
-    expect(warnings).toMatchObject([{ message: expect.stringContaining('"list.put" has changed nothing') }])
+  async 'a write that returns an emptied state fails'(start) {
+    const { table, call } = await startJson(start, (room) => ({ ...room, players: [] }))
+    table.rows.set('k', { state: '{"players":["ada","bob"]}', version: '1' })
+    expectFailure(await call('a', 'add', 'k'), undefined, 'in place')
   },
 
   async 'a write that returns a new state fails on a stored key too'(start) {
