@@ -22,7 +22,7 @@ import { SECTIONS } from './sections.ts'
 const PACKAGES = {
   '@socket.io/redis-adapter': '8.3.0',
   hashring: '3.2.0',
-  ioredis: '5.9.2',
+  ioredis: '6.2.0',
   'prom-client': '15.1.3',
   'socket.io': '4.8.4',
   'socket.io-adapter': '2.5.9',
