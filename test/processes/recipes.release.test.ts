@@ -165,7 +165,7 @@ async function deploy(databaseUrl, database) {
     `${pods.length} stops; ${requests.length} requests, ${late} of them ended after a signal; ${charges.length} calls;`,
     `handlers: ${countOf('order')} of orders, ${countOf('charge')} of calls, ${countOf('leave')} of leaves`,
   )
-  for (const { errors } of pods) expect(await errors).toBe('')
+  expect(await Promise.all(pods.map(async ({ errors }) => errors))).toEqual(pods.map(() => ''))
   expect(pods.map(({ child }) => child.exitCode)).toEqual(pods.map(() => 0))
   expect(requests.filter(({ id, status }) => status !== 201 || !saved.has(id) || !heard.has(id))).toEqual([])
   expect(charges.filter((outcome) => outcome !== 'ok')).toEqual([])

@@ -96,7 +96,7 @@ describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
   it.each(HANDLERS)('names %s that outlasts it', async (name, listen, trigger) => {
     expect(await leaveBeside(listen, trigger, 1e6)).toMatchObject({
       state: 'begun',
-      timeouts: [{ message: expect.stringContaining(`${name} (1)`) }],
+      timeouts: [{ message: expect.stringContaining(`${String(name)} (1)`) }],
     })
   })
 })

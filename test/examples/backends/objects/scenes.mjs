@@ -66,7 +66,7 @@ test('a stop answers an open request, and ends the streams, without a warning', 
   sim.pause('db', 1000)
   const entering = request('enter?player=bob', 'POST')
   await sim.run(300)
-  void sim.leave(host)
+  sim.leave(host)
   await sim.run(2000)
   assert.deepEqual([(await entering).status, sim.running.includes(host), warnings], [200, false, []])
 })
