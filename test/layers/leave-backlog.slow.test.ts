@@ -161,7 +161,10 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
     // The backlog takes 4.5 s. What is sent after that must not prolong the leave.
     expect(await leave()).toBeLessThan(4500 + 2000)
     expect(handled).toBeGreaterThanOrEqual(sentBefore)
-    expect([cluster.stats().messaging.unhandled, handled + sender.stats().messaging.lost >= sent]).toEqual([0, true])
+    // The late ones are dropped, but each is counted.
+    const { unhandled } = cluster.stats().messaging
+    expect(handled + unhandled).toBeLessThanOrEqual(sent)
+    expect(handled + unhandled + sender.stats().messaging.lost).toBeGreaterThanOrEqual(sent)
   })
 
   it('sends a backlog of broadcasts, and rejects those for which the time is too short', async () => {
