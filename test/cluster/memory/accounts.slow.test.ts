@@ -132,8 +132,8 @@ it('Readers that are aborted, and subscriptions that end, give their room back',
   await sim.run(3000)
   expect(members[1].stats().memory.receivedBytes).toBeGreaterThan(100 * MIB)
   controller.abort()
-  // No reader has looked at the 30 messages, so they still wait for a handler.
-  expect(members[1].stats().memory.receivedBytes).toBeLessThan(30 * MIB)
+  // No reader has looked at the first messages, so they still wait for a handler.
+  expect(members[1].stats().memory.receivedBytes).toBeLessThan(10 * MIB)
   await sim.run(5000)
   expect(members[1].stats().memory.receivedBytes).toBe(0)
 })
