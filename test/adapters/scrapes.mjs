@@ -1,6 +1,7 @@
 /** Runs a metrics recipe. Prints what its library and prometheusText expose at each stage of a member's life cycle. */
 import { randomBytes } from 'node:crypto'
 import { Cluster, prometheusText } from 'rollcall'
+import { createObjects } from 'rollcall/objects'
 
 const SCRAPERS = {
   async 'prom-client'() {
@@ -46,6 +47,12 @@ async function record(stage) {
 }
 
 await record('idle')
+// It gives each metric of objects a series.
+createObjects(cluster, 'room', {
+  load: async () => ({ state: {} }),
+  save: async () => true,
+  version: async () => undefined,
+})
 await cluster.start()
 // It stays vacant, and gives each lease metric a series.
 cluster.lease('job', { voters: ['absent'] })

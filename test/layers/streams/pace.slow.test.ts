@@ -184,7 +184,8 @@ describe.each(['send', 'publish'])('A member that calls %s() and leaves', (via) 
 it.each([1, 3])('A pipeline with concurrency %i names its slow last stage as the cause', async (concurrency) => {
   await using sim = await started({ peers: 2 })
   const [stage, sink, warnings] = [sim.cluster('m1'), sim.cluster('m2'), []]
-  stage.on('warning', ({ message }) => warnings.push(message))
+  // Its own queue has not moved either, which is another warning.
+  stage.on('warning', ({ message }) => message.includes('none has begun') || warnings.push(message))
   sink.topic('out').subscribe(() => new Promise((resolve) => sim.at(sim.now + 8130, resolve)), { concurrency })
   stage.topic('t').subscribe((data) => stage.topic('out').publish(data), { concurrency })
   sim.load.keepPublishing()
