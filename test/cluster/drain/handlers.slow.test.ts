@@ -225,6 +225,30 @@ describe.each(SAMPLED_SETUPS)('Late messages ($members members, thread: $thread)
     expect(calls).toBe(1)
   })
 
+  it("cut no call of the member's timer, which is accepted while they run", async () => {
+    const { sim, names, caller, worker } = await startWorkers(setup)
+    const outcomes = []
+    worker.topic('rows').subscribe(() => sleepIn(sim, 700))
+    function tick() {
+      void caller.topic('rows').publish(1)
+      worker
+        .method('sleep')
+        .call(names[0], 1000)
+        .then(
+          () => outcomes.push('done'),
+          ({ mayHaveRun }) => outcomes.push(mayHaveRun),
+        )
+    }
+    for (const index of range(80)) sim.at(sim.now + 100 * index, tick)
+    await sim.run(1250)
+    const began = sim.now
+    await sim.settle(worker.leave())
+    // The accepted handlers and the calls made beside them, and then the late ones and theirs.
+    expect(sim.now - began).toBeLessThan(2 * (700 + 1000) + 100)
+    // A call that is refused has not run.
+    expect(new Set(outcomes)).toEqual(new Set(['done', false]))
+  })
+
   it('do not hold their publisher', async () => {
     const { sim, caller, worker } = await startWorkers(setup)
     worker.topic('rows').subscribe(() => sleepIn(sim, 5000))
