@@ -77,7 +77,7 @@ export const MUTANTS: readonly Mutant[] = [
     MemberRules: class extends MemberRules {
       constructor(parts: Rules.MemberRulesParts, self: Claim, now: Instant) {
         const { settings } = parts
-        super({ ...parts, settings: { ...settings, rules: { ...settings.rules, ownSuspicion: false } } }, self, now)
+        super(Object.create(parts, { settings: { value: { ...settings, rules: { ...settings.rules, ownSuspicion: false } } } }), self, now)
       }
     },
   })),
@@ -93,7 +93,7 @@ export const MUTANTS: readonly Mutant[] = [
     Detector: class extends Detector {
       constructor(...[parts, timing, now]: ConstructorParameters<typeof Detector>) {
         const { settings } = parts
-        super({ ...parts, settings: { ...settings, rules: { ...settings.rules, asksTheGone: false } } }, timing, now)
+        super(Object.create(parts, { settings: { value: { ...settings, rules: { ...settings.rules, asksTheGone: false } } } }), timing, now)
       }
     },
   })),
