@@ -93,8 +93,8 @@ export const OTHERS: readonly Other[] = [
   },
   {
     name: 'moleculer',
-    title: 'moleculer 0.14.36, TCP',
-    install: npm('moleculer@0.14.36'),
+    title: 'moleculer 0.15.2, TCP',
+    install: npm('moleculer@0.15.2'),
     start: inNode('moleculer'),
     waitsOutPause: true,
     farewell: 'SIGTERM',
@@ -102,8 +102,8 @@ export const OTHERS: readonly Other[] = [
   {
     name: 'swim',
     title: 'swim 0.6.0',
-    // Its msgpack does not compile on Node 20; msgpackr has the same functions.
-    install: `echo '{"overrides":{"msgpack":"npm:msgpackr@1.11.5"}}' > package.json && npm install --no-audit --no-fund swim@0.6.0`,
+    // Its msgpack does not compile on current Node; msgpackr has the same functions.
+    install: `echo '{"overrides":{"msgpack":"npm:msgpackr@2.1.6"}}' > package.json && npm install --no-audit --no-fund swim@0.6.0`,
     start: inNode('swim'),
     runsAlone: true,
     farewell: 'SIGTERM',

@@ -62,7 +62,8 @@ interface NatsMessage {
 
 export async function openNats({ port, folder }: BrokerOptions): Promise<Bus> {
   const address = `127.0.0.1:${port}`
-  const nats: Nats = await createRequire(join(folder, 'package.json'))('nats').connect({ servers: address })
+  const { connect } = createRequire(join(folder, 'package.json'))('@nats-io/transport-node')
+  const nats: Nats = await connect({ servers: address })
   const subscribe = (subject: string, handler: (message: NatsMessage) => void): Promise<void> => {
     nats.subscribe(subject, {
       callback(error, message) {

@@ -7,12 +7,12 @@ export interface Broker {
   readonly options: BrokerOptions
 }
 
-const CLIENTS = { ioredis: '5.9.2', nats: '2.29.3' }
+const CLIENTS = { ioredis: '6.2.0', '@nats-io/transport-node': '3.5.0' }
 
 export async function startBrokers(): Promise<Record<BrokerOptions['kind'], Broker>> {
   const titles = {
     redis: `Redis ${versionOf('redis-server')}, ioredis ${CLIENTS.ioredis}`,
-    nats: `NATS ${versionOf('nats-server')}, nats.js ${CLIENTS.nats}`,
+    nats: `NATS ${versionOf('nats-server')}, nats.js ${CLIENTS['@nats-io/transport-node']}`,
   }
   const folder = installPackages(CLIENTS)
   return {
