@@ -179,6 +179,11 @@ export class Bottleneck {
     this.#roomBytes = roomBytes
   }
 
+  /** When the last packet has left. */
+  get emptyAtMs(): number {
+    return this.#emptyAtMs
+  }
+
   /** Whether a packet that comes now has to wait. */
   isBusy(nowMs: number): boolean {
     return this.#emptyAtMs > nowMs

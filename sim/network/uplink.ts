@@ -36,6 +36,10 @@ export class Uplink {
     this.#withoutStreams = new Bottleneck(bytesPerSecond, queueBytes)
   }
 
+  get emptyAtMs(): number {
+    return this.#queue.emptyAtMs
+  }
+
   enter(length: number, isStream: boolean, nowMs: number): UplinkDelay {
     const bytes = length + HEADERS_BYTES
     return {

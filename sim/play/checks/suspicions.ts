@@ -7,11 +7,24 @@ import type { Simulation } from '../../simulation/simulation.ts'
 
 const NAME: CheckerName = 'blameless'
 
+/** It counts once, although it reaches many members. */
+interface Accusation {
+  /** The highest of it and its repeats. */
+  incarnation: number
+  /**
+   * Until then, an accusation is a repeat: its probe began while a refutation still waited in the accused's uplink.
+   * A peer ahead of that queue spreads the refutation sooner, and then the same queue delays the next ack.
+   */
+  readonly untilMs: number
+}
+
 export class FalseSuspicions<S, M> {
   readonly #sim: Simulation<S, M>
   readonly #limit: number
-  /** One accusation reaches many members, and counts once. Key: instance and incarnation. Bound: the limit plus one. */
-  readonly #seen = new Map<string, string>()
+  /** Bound: the limit plus one. */
+  readonly #counted: string[] = []
+  /** Key: instance. Bound: as above. */
+  readonly #latest = new Map<string, Accusation>()
 
   constructor(sim: Simulation<S, M>, { internal }: InternalScenario) {
     this.#sim = sim
@@ -21,16 +34,23 @@ export class FalseSuspicions<S, M> {
 
   /** Throws if there were more than the scenario allows. */
   check(): void {
-    if (this.#seen.size <= this.#limit) return
+    if (this.#counted.length <= this.#limit) return
     const { seed, now } = this.#sim
-    const problem = `running members are suspected again and again without a fault: ${[...this.#seen.values()].join('; ')}`
+    const problem = `running members are suspected again and again without a fault: ${this.#counted.join('; ')}`
     throw new SimulationError('SIMULATION_CHECK', `${NAME}: ${problem}\nSeed ${seed}, by ${now} ms.`, { checker: NAME })
   }
 
   #onSuspect(observer: string, { name, instance, incarnation }: Member<M>): void {
-    const key = `${instance} ${incarnation}`
-    if (this.#seen.size > this.#limit || this.#seen.has(key)) return
-    if (this.#sim.checks?.lifeOf(instance)?.running !== true) return
-    this.#seen.set(key, `${name} by ${observer} at ${this.#sim.now.toFixed(3)} ms`)
+    const { checks, now } = this.#sim
+    const life = checks?.lifeOf(instance)
+    if (this.#counted.length > this.#limit || life?.running !== true) return
+    const latest = this.#latest.get(instance)
+    if (latest !== undefined && (incarnation <= latest.incarnation || now < latest.untilMs)) {
+      latest.incarnation = Math.max(latest.incarnation, incarnation)
+      return
+    }
+    const untilMs = this.#sim.uplinkEmptyAtMs(life.host) + life.settings.probeIntervalMs
+    this.#latest.set(instance, { incarnation, untilMs })
+    this.#counted.push(`${name} by ${observer} at ${now.toFixed(3)} ms`)
   }
 }

@@ -92,4 +92,37 @@ describe('The limit on false suspicions', () => {
       message: expect.stringMatching(/again and again without a fault: m1 by m\d at .* m2 by m\d/),
     })
   })
+
+  describe('with a peer ahead of the uplink', () => {
+    const internal = { falseSuspicionsAtMost: 1, site: ['m0', 'm1'] }
+    const uplink = (atMs, bytesPerSecond) => ({ atMs, do: 'network', uplink: 'm0', options: { bytesPerSecond } })
+    const fanOut = { via: 'publish', forMs: 100, everyMs: 1 }
+    /** The uplink slows 150-fold at the last message, so the queue lasts for many probe intervals. */
+    const burst = (atMs) => [
+      uplink(atMs, 105e6),
+      { atMs, do: 'publish', host: 'm0', count: 1, bytes: 8000, fanOut },
+      uplink(atMs + 100, 7e5),
+    ]
+
+    async function accusedIn(...bursts) {
+      const incarnations = new Set()
+      const steps = [...bursts, uplink(bursts.at(-1).atMs + 3000, 7e5)]
+      const { outcome } = await play(
+        { seed: 1, members: 16, warm: true, settings: { profile: 'fast' }, internal, steps },
+        { onSimulation: (sim) => void sim.on('suspect', (_, { incarnation }) => incarnations.add(incarnation)) },
+      )
+      return { outcome, accusations: incarnations.size }
+    }
+
+    it('counts the accusations that one queue causes once', async () => {
+      const { outcome, accusations } = await accusedIn(...burst(300))
+      expect(accusations).toBeGreaterThan(1)
+      expect(outcome).toEqual({ ok: true })
+    })
+
+    it('fails a run in which the queue builds up again', async () => {
+      const { outcome } = await accusedIn(...burst(300), ...burst(4000))
+      expect(outcome).toMatchObject({ message: expect.stringMatching(/without a fault: m0 by m\d+ at .*; m0 by /) })
+    })
+  })
 })
