@@ -9,7 +9,8 @@ const cpuMs = ({ user, system }: NodeJS.CpuUsage) => (user + system) / 1000
 
 async function startMember() {
   const { Cluster } = await import('rollcall')
-  const cluster = new Cluster({ ...ordinaryOptions(`${process.pid}`), host: '127.0.0.1', port: 0, seeds: peer })
+  const seeds = peer || []
+  const cluster = new Cluster({ ...ordinaryOptions(`${process.pid}`), host: '127.0.0.1', port: 0, seeds })
   await cluster.start()
   return cluster.self.address
 }
