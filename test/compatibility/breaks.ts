@@ -19,21 +19,7 @@ export interface Break {
 export const BROKEN_EXAMPLES: readonly Break[] = []
 
 /** `contract.release.test.ts` runs them. */
-export const BROKEN_CONTRACT: readonly Break[] = [
-  ...['messages', 'local-requests'].flatMap((name) => {
-    const file = `test/contract/${name}.ts`
-    return [
-      { step: 'arrive as a `Buffer`', file, before: /bytes: Uint8Array\.of/g, now: 'bytes: Buffer.of' },
-      { step: 'no longer frozen', file, before: /^ *expect\((?:all\.every|\[received).*isFrozen.*$/m, now: '' },
-    ]
-  }),
-  {
-    step: '`remote` with `toMatchObject`',
-    file: 'test/contract/methods.ts',
-    before: "toEqual({ reason: 'threw', message: bug.message, code: undefined })",
-    now: "toMatchObject({ reason: 'threw', message: bug.message, code: undefined })",
-  },
-]
+export const BROKEN_CONTRACT: readonly Break[] = []
 
 /** Edits a copy of the last release's files. */
 export function applySteps(root: string, breaks: readonly Break[]): void {

@@ -8,7 +8,7 @@ import { ROOT } from '../repository.ts'
 import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
 
 const COMMITS = {
-  '0.18': '0c5ed44cb403a074127dd78a8dbf1b35be3c188b',
+  '0.19': 'dff5250f8a00d801b4f42dd672fbd643b410bb52',
 } as const
 
 export type Release = keyof typeof COMMITS

@@ -1,9 +1,10 @@
 /**
  * The examples of the last release run against this build, after the upgrade steps of `breaks.ts`.
  *
- * Some are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts and next.ts listen on every
- * interface, and workers.ts and discover.ts need fixed ports. deploy/service.ts runs simulated. Those in integrations/,
- * objects/, postgres/, redis/, tickets/ and typed/ need other packages, and do not run here.
+ * Some are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts, next.ts and
+ * guide/events.ts listen on every interface, and workers.ts and discover.ts need fixed ports. deploy/service.ts runs
+ * simulated. Those in integrations/, objects/, postgres/, redis/, tickets/ and typed/ need other packages, and do not
+ * run here.
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -106,8 +107,6 @@ beforeAll(() => {
   shortenSearches()
   // The guide has the reader make this fix, without which the test fails.
   rewrite(join(project, 'examples/guide/hello.mjs'), 'run(fetchName)', 'run(fetchName, { retry: true })')
-  // The types of Node 26 make it optional.
-  rewrite(join(project, 'examples/demo/service.ts'), /process\.disconnect\(/g, 'process.disconnect?.(')
   // These name their siblings' sources, which are not beside the compiled files.
   for (const file of ['faults-test.js', 'shop.sim.js'])
     rewrite(join(project, 'dist/examples/roles', file), /\.ts'/g, ".js'")
@@ -179,8 +178,8 @@ describe(`Against this build, the examples of ${LAST_RELEASE}`, LIMIT, () => {
     expect(await node('demo.js')).toContain('all scenes passed: true')
   })
 
-  it('pass the tests of testing.ts', async () => {
-    copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))
+  it.each(['testing.ts', 'guide/first-tests.ts', 'guide/partition-vitest.ts'])('pass the tests of %s', async (file) => {
+    copyFileSync(join(project, 'examples', file), join(project, 'cache.test.ts'))
     expect(await node('node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
   })
 

@@ -42,9 +42,7 @@ describe.each([false, true])('Beside a member of the last release (thread: %s),'
     const { [from]: caller, warnings, cancelled } = await pair()
     const request = (data, options = PATIENT) =>
       kind === 'ask()' ? caller.ask(to, data, options) : caller.method('take').call(to, data, options)
-    // A caller of 0.18 gets bytes as a plain Uint8Array.
-    const bytes = (from === 'old' ? Uint8Array : Buffer).of(1)
-    const data = [{ at: new Date(7), bytes }, null, 'x'.repeat(300_000)]
+    const data = [{ at: new Date(7), bytes: Buffer.of(1) }, null, 'x'.repeat(300_000)]
     expect(await Promise.all(data.map((each) => request(each)))).toEqual(data)
     await expect(request('throw')).rejects.toMatchObject({ code: 'ROLLCALL_REMOTE', remote: { reason: 'threw' } })
     await expect(request('ignore', BRIEF)).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })

@@ -12,7 +12,7 @@ const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/a
 const THREAD = 'dist/src/net/thread/entry.js'
 
 /** The size that `npm pack` reports, and the bytes that the next release may add on purpose. */
-const LAST_TARBALL = { release: '0.18', bytes: 3_833_030, acceptedBytes: 0 }
+const LAST_TARBALL = { release: '0.19', bytes: 3_977_351, acceptedBytes: 0 }
 
 const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
 
