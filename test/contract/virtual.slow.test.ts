@@ -6,6 +6,7 @@ import { Cluster, type ClusterOptions } from '../../src/index.ts'
 import { sample } from '../full.ts'
 import { cloningPort } from '../runtime/cloning-port.ts'
 import { VirtualWorld } from '../sim/virtual-world.ts'
+import { changesContract } from './changes.ts'
 import { contextContract } from './context.ts'
 import { contract } from './contract.ts'
 import { dataContract } from './data.ts'
@@ -105,4 +106,5 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   presenceContract(driver)
   leaseContract(driver)
   contextContract(driver)
+  changesContract(driver)
 }

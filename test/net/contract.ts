@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { vi } from 'vitest'
 import { contract } from '../contract/contract.ts'
+import { changesContract } from '../contract/changes.ts'
 import { contextContract } from '../contract/context.ts'
 import { dataContract } from '../contract/data.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
@@ -86,4 +87,5 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   presenceContract(driver)
   leaseContract(driver)
   contextContract(driver)
+  changesContract(driver)
 }
