@@ -102,7 +102,7 @@ export const OTHERS: readonly Other[] = [
   {
     name: 'swim',
     title: 'swim 0.6.0',
-    // Its msgpack does not compile on current Node; msgpackr has the same functions.
+    // Its msgpack did not compile on Node 20; msgpackr has the same functions.
     install: `echo '{"overrides":{"msgpack":"npm:msgpackr@2.1.6"}}' > package.json && npm install --no-audit --no-fund swim@0.6.0`,
     start: inNode('swim'),
     runsAlone: true,
