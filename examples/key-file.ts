@@ -1,4 +1,4 @@
-/** A member that follows its key file: `npx rollcall key > rollcall.key`, then `ROLLCALL_SEEDS=127.0.0.1 node dist/examples/key-file.js`. */
+/** A member that follows its key file: `openssl rand -base64 32 > rollcall.key`, then `ROLLCALL_SEEDS=127.0.0.1 node dist/examples/key-file.js`. */
 // #region key-file
 import { readFile } from 'node:fs/promises'
 import { Cluster } from 'rollcall'

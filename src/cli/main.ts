@@ -2,6 +2,8 @@
 import { runInProcess } from './process.ts'
 import { ROLLCALL } from './rollcall.ts'
 
-await runInProcess(ROLLCALL, 'npx rollcall')
+const isSimulator = process.argv[2] === 'sim'
+// An operator may paste a command outside a project, where npx would fetch any package of this name.
+await runInProcess(ROLLCALL, isSimulator ? 'npx rollcall' : 'npx --no-install rollcall')
 // A simulation loads the user's modules, which may keep the process alive.
-if (process.argv[2] === 'sim') process.stdout.write('', () => process.exit())
+if (isSimulator) process.stdout.write('', () => process.exit())

@@ -5,7 +5,7 @@ const COUNTERPARTS: readonly (readonly [advice: string, names: string])[] = [
   ['use name', 'id nodeid memberid instanceid nodename membername node'],
   ['use metadata, such as { role: "api" }', 'tags meta labels attributes data role'],
   [
-    'use keys ("npx rollcall key" generates one)',
+    'use keys ("openssl rand -base64 32" generates one)',
     'secret secretkey sharedsecret password psk token encrypt encryptkey encryptionkey',
   ],
   ['use seeds', 'peers nodes hosts members join bootstrap seednodes'],

@@ -23,7 +23,7 @@ export function readKey(written: unknown): RingKey | { readonly problem: string 
   if (isBytes(written) && written.length === KEY_BYTES)
     return isOnlyComments(written) ? wrong('a file with only comments') : new RingKey(written, isTextKey(written))
   if (isOversized(written)) return wrong('more than 1 MiB, which is too large for a key file')
-  if (isBlank(written)) return wrong('an empty value (generate a key with "npx rollcall key")')
+  if (isBlank(written)) return wrong('an empty value (generate a key with "openssl rand -base64 32")')
   const [entry, ...others] = keyEntries(written)
   if (others.length > 0) return wrong(`a list of ${others.length + 1} entries`)
   if (isBytes(entry)) return wrong(`${entry.length} bytes`)

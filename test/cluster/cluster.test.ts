@@ -344,7 +344,7 @@ describe('A start', () => {
           'no seed sent its member list within 300 ms:', '10.0.0.2: 10.0.0.2:7390 no answer', 'hangs: the DNS lookup has not finished',
           'fails: cannot be looked up (ENOTFOUND)',
           'where there is no answer, no member runs there yet, the address is wrong, UDP is blocked, or the seed refuses this member (cluster "test", no key): give this member the same options cluster and keys as the seed, and check the seed\'s own warnings',
-          'to find out which, run this with the seed\'s cluster name and key, if any, in ROLLCALL_CLUSTER and ROLLCALL_KEY: npx rollcall why 10.0.0.9:7390 10.0.0.2:7390',
+          'to find out which, run this with the seed\'s cluster name and key, if any, in ROLLCALL_CLUSTER and ROLLCALL_KEY: npx --no-install rollcall why 10.0.0.9:7390 10.0.0.2:7390',
         ].join('\n  '),
       },
     })

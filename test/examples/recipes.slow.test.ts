@@ -66,7 +66,7 @@ describe.each(RECIPES)('$path', (recipe) => {
   if (recipe.keys === undefined) return
 
   it.each([
-    ['a key', { ROLLCALL_SEEDS: '127.0.0.1', UDP_PORT: '0' }, 'npx rollcall key'],
+    ['a key', { ROLLCALL_SEEDS: '127.0.0.1', UDP_PORT: '0' }, 'openssl rand -base64 32'],
     ['seeds', { ROLLCALL_SEEDS: '', UDP_PORT: '7390', ROLLCALL_KEY: ORDINARY_KEY }, 'seeds: []'],
   ])('exits with 1 on a network without %s', (_, variables, remedy) => {
     // The recipe's HTTP server must not listen on a network.

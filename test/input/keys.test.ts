@@ -78,8 +78,8 @@ describe('Wrong key text', () => {
   it.each(['', ' \n', '""', Buffer.alloc(0), Buffer.from('\r\n')])(
     'says how to get a key if it is empty: %j',
     (keys) => {
-      expect(() => new Cluster({ keys })).toThrow(/empty.*rollcall key/)
-      expect(() => new Cluster().keys.add(keys)).toThrow(/empty.*rollcall key/)
+      expect(() => new Cluster({ keys })).toThrow(/empty.*openssl rand/)
+      expect(() => new Cluster().keys.add(keys)).toThrow(/empty.*openssl rand/)
     },
   )
 

@@ -86,7 +86,7 @@ describe.runIf(process.platform === 'linux')('The starting pages', () => {
     await expect.poll(pool, { timeout: 60_000 }).toEqual(['m1', 'm2'])
     last.stop()
     await expect.poll(pool, { timeout: 60_000 }).toEqual(['m1'])
-    expect(await shell(`npx rollcall why m2 127.0.0.1:${ports[7001]}`)).toContain('graceful')
+    expect(await shell(`npx --no-install rollcall why m2 127.0.0.1:${ports[7001]}`)).toContain('graceful')
   })
 
   it('serves through workers with two roles, and is not ready once one role has left', async () => {

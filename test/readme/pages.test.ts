@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseScenario } from '../../sim/scenario/parse.ts'
 import { withoutWarnings } from '../../sim/service/main-process.ts'
-import { read, ROOT } from '../repository.ts'
+import { read, repositoryFiles, ROOT } from '../repository.ts'
 import { anchorsOf, linksOf, PAGES } from './pages.ts'
 import { blocksIn, commandOf } from './programs.ts'
 import { exampleProblems, tableProblems, uncommentedIn } from './tables.ts'
@@ -59,6 +59,12 @@ describe('The manual', () => {
   it('names the tarball by its exact version', () => {
     const names = PAGES.flatMap((path) => read(path).match(/rollcall-\S*\.tgz/g) ?? [])
     expect([...new Set(names)]).toEqual([`rollcall-${JSON.parse(read('package.json')).version}.tgz`])
+  })
+
+  // Outside a project, npx would fetch whichever package has the name, and run it with the cluster's key.
+  it('runs no command of an operator by a bare npx, and neither does a message', () => {
+    const texts = [...PAGES, ...repositoryFiles().filter((path) => /^(?:src|examples)\/.*\.m?[jt]s$/.test(path))]
+    expect(texts.filter((path) => /npx rollcall (?!sim\b)\w/.test(read(path)))).toEqual([])
   })
 
   it('has every topic within two clicks of the front page', () => {

@@ -8,7 +8,7 @@ it.each(titled(ROWS))('start() with %s gives %s', async (_, outcome, options) =>
 })
 
 it.each([
-  [{ seeds: '10.0.0.1' }, /no keys.*npx rollcall key.*host: "127.0.0.1".*sealing: "accept"/],
+  [{ seeds: '10.0.0.1' }, /no keys.*openssl rand -base64 32.*host: "127.0.0.1".*sealing: "accept"/],
   [{ seeds: '10.0.0.1', before: addKey }, /does not use its keys.*setSealing\("require"\)/],
   [{ keys }, /seeds is unset or blank.*seeds: \[\]/],
   [{ keys, seeds: '$(SEEDS)' }, /\$\(SEEDS\) contains a variable.*write its value/],

@@ -12,7 +12,7 @@ describe('The command in the warning about silent seeds', () => {
     ['::', '::1', '"[::1]:7390" "[::1]:7390"'],
   ])('names a member bound to %s as the seed %s sees it', (bound, seed, operands) => {
     const [hint] = whyHint(OWN, at(bound), [at(seed)], () => ({ type: 'silent' }))
-    expect(hint.split(': npx ')[1]).toBe(`rollcall why ${operands}`)
+    expect(hint.split(': npx --no-install ')[1]).toBe(`rollcall why ${operands}`)
   })
 
   it('is left out if no seed is silent', () => {

@@ -56,7 +56,7 @@ await peer.start()
 
 const built = await launch(build, ORDINARY_KEY).ended
 assert.equal(built.status, 0, built.output)
-await expectFailure(serve, /npx rollcall key/, { ROLLCALL_SEEDS: '' })
+await expectFailure(serve, /openssl rand -base64 32/, { ROLLCALL_SEEDS: '' })
 assert.equal(peer.stats().received.packets, 0)
 
 const server = launch(serve, ORDINARY_KEY)
