@@ -46,7 +46,9 @@ function v8Usage(): Pick<NodeJS.MemoryUsage, 'heapUsed' | 'external'> {
 
 /** The young generation is three semi-spaces, whose size V8 rounds up to a power of two. */
 function youngBytes(containerBytes: number): number {
-  const semiMib = flag('max-semi-space-size') ?? defaultSemiMib(containerBytes)
+  // Lite mode implies the other flag, which overrides every size.
+  const isSmallest = isOn('optimize-for-size') || isOn('lite-mode')
+  const semiMib = isSmallest ? 1 : (flag('max-semi-space-size') ?? defaultSemiMib(containerBytes))
   return 3 * 2 ** Math.ceil(Math.log2(semiMib)) * MIB
 }
 
@@ -58,8 +60,18 @@ function defaultSemiMib(containerBytes: number): number {
   return containerBytes <= 512 * MIB ? 2 : Math.min(32, containerBytes / MIB / 128)
 }
 
-/** The last value counts, and the command line follows `NODE_OPTIONS`. Zero means the default. */
+/** Zero means the default. */
 function flag(name: string): number | undefined {
+  return Number(lastFlag(`${name}[= ]+([\\d.]+)`)?.[1]) || undefined
+}
+
+function isOn(name: string): boolean {
+  const match = lastFlag(`(no-?)?${name}(?!\\S)`)
+  return match !== undefined && match[1] === undefined
+}
+
+/** The last one counts, and the command line follows `NODE_OPTIONS`. */
+function lastFlag(pattern: string): RegExpExecArray | undefined {
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ').replaceAll('"', '').replaceAll('_', '-')
-  return Number([...flags.matchAll(new RegExp(`--${name}[= ]+([\\d.]+)`, 'g'))].at(-1)?.[1]) || undefined
+  return [...flags.matchAll(new RegExp(`--${pattern}`, 'g'))].at(-1)
 }

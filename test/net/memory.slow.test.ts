@@ -27,6 +27,10 @@ describe("The old generation's limit", () => {
     [[], '"--max_old_space_size=128" --max-semi-space-size=5', 128],
     [['--max-old-space-size=300'], '--max-old-space-size=128', 300],
     [['--max-heap-size=256'], '', 232],
+    [['--optimize-for-size', '--max-old-space-size=128'], '', 128],
+    [['--optimize_for_size'], '--max-semi-space-size=16 --max-old-space-size=64', 64],
+    [['--optimize-for-size', '--max-heap-size=256'], '', 253],
+    [['--optimize-for-size', '--no-optimize-for-size', '--max-heap-size=256'], '', 232],
   ])('follows the flags %j and NODE_OPTIONS=%s', async (flags, options, mib) => {
     expect(await heapMibOf(flags, options)).toBe(mib)
   })
