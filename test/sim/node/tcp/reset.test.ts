@@ -81,6 +81,21 @@ it.each([1, 2, 3, 4, 5])('A reset after a send delivers the request and loses th
   expect([outcome.ok, logs]).toEqual([true, { client: real, server: ['hello', ...real] }])
 })
 
+it.each(['m0', 'm1'])('A reset of %s breaks a connection that its client has just seen open', async (host) => {
+  const real = await realReset()
+  const service = ({ name }) => {
+    if (name === 'm0') net.createServer((socket) => socket.on('error', () => {}).pipe(socket)).listen(7)
+    return {}
+  }
+  await using sim = new Simulation({ seed: 1, members: 2, service })
+  await sim.run(731)
+  const log = []
+  await sim.call('m1', () => once(record(net.connect(7, 'm0'), log), 'connect'))
+  sim.reset(host)
+  await sim.run(10)
+  expect([log, sim.stats().resets]).toEqual([real, 1])
+})
+
 it('A reset step survives being written and read', () => {
   const scenario = parseScenario({ seed: 1, members: 2, steps: [{ atMs: '2s', do: 'Reset', host: 'm1' }] })
   expect(parseScenario(scenarioText(scenario))).toEqual(scenario)
