@@ -1,6 +1,7 @@
 /** Hosts and seeds: harmless decoration is removed, and what the resolver would misread is explained. */
 import { redactCloudQueries } from './cloud-query.ts'
 import { listFileText } from './keys.ts'
+import { withoutComments } from './list.ts'
 import { listOf, type Normalizer } from './normalize.ts'
 import { unquote } from './text.ts'
 
@@ -8,7 +9,33 @@ const seedEntries = listOf((seed) => seed.replace(/^udp:\/\/([^/]+)\/?$/i, '$1')
 
 export const seedList: Normalizer = (value) => {
   const list = redactCloudQueries(Array.isArray(value) ? Array.from(value, listFileText) : listFileText(value))
-  return seedEntries(Array.isArray(list) ? Array.from(list, withoutUserinfo) : withoutUserinfo(list))
+  const texts = Array.isArray(list) ? Array.from(list, withoutUserinfo) : withoutUserinfo(list)
+  // Such a line stays whole, so that validation refuses it, and none of its words is joined.
+  const entriesOf = (text: unknown): unknown =>
+    typeof text === 'string' && hasRemark(text)
+      ? withoutComments(text)
+          .split('\n')
+          .flatMap((line) => (hasRemark(line) ? line.trim() : seedEntries(line)))
+      : seedEntries(Array.isArray(texts) ? [text] : text)
+  return Array.isArray(texts) ? texts.flatMap(entriesOf) : entriesOf(texts)
+}
+
+/** An entry, a semicolon between spaces, and the words up to the next separator. */
+const SPACED_SEMICOLON = /(?<=([^\s,;|]{1,256})[ \t]{1,256};[ \t])[^,;|\n]*/g
+const PLAIN_WORD = /^(?!localhost$)\p{L}+$/u
+
+/**
+ * Whether a semicolon seems to begin a comment, as in `10.0.0.1 ; was 10.0.0.2`, although it separates seeds. A single word may be a
+ * host's name, unless it follows an IP address.
+ */
+export function hasRemark(text: string): boolean {
+  if (!text.includes(';')) return false
+  return withoutComments(text)
+    .matchAll(SPACED_SEMICOLON)
+    .some(([rest, before = '']) => {
+      const words = rest.trim().split(/\s+/)
+      return words.some((word) => PLAIN_WORD.test(word)) && (words.length > 1 || /^[\d.:]+$|^\[/.test(before))
+    })
 }
 
 /** People do not escape a password, so it may contain the separators of a list, and reaches to the last `@`. */

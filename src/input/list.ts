@@ -21,7 +21,7 @@ export function hasVariable(entry: string): boolean {
   return /\$[\w({]|\{\{|%\w+%/.test(entry)
 }
 
-function withoutComments(text: string): string {
+export function withoutComments(text: string): string {
   const rest = text.replace(COMMENT, '')
   return LEADING_SEPARATOR.test(rest) ? rest : withoutSemicolonComments(rest)
 }

@@ -1,7 +1,7 @@
 /** Seeds: how they are written (`host`, `host:port`, an address in brackets, `srv:name`, `dns+name`), and what they stand for. */
 import { hiddenAt } from '../characters.ts'
 import { mayHoldKey, OVERLONG } from '../errors.ts'
-import { hostAmbiguity } from '../input/address.ts'
+import { hasRemark, hostAmbiguity } from '../input/address.ts'
 import { isCloudQuery } from '../input/cloud-query.ts'
 import { hasVariable } from '../input/list.ts'
 import type { Address } from '../protocol/types.ts'
@@ -93,6 +93,7 @@ export function seedFault(value: unknown): string | undefined {
   const form = 'must be "host" or "host:port"'
   if (typeof value !== 'string') return form
   if (value.length > OVERLONG) return `${form}, with a host of at most 253 characters`
+  if (hasRemark(value)) return 'must begin a comment with #, since a semicolon separates seeds'
   if (SRV_PREFIX.test(value) && parseSeed(value) === undefined)
     return 'must be "srv:" and a DNS name without a port, such as "srv:_shop._udp.example.com"'
   if (/^(?!udp:)\w+:\/\//i.test(value)) return `${form}: members use UDP, so the only scheme allowed is udp://`

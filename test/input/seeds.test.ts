@@ -200,6 +200,35 @@ describe('A semicolon at the start of a line', () => {
   })
 })
 
+describe('A semicolon between spaces', () => {
+  it.each([
+    '10.0.0.1 ; was 10.0.0.2',
+    '10.0.0.1:7001 ; retired',
+    'seed-1 ; 10.0.0.2 before',
+    '10.0.0.3\r\n[fd00::1]:7001\t; old\r\n',
+  ])('that begins a remark is refused: %j', (text) => {
+    for (const seeds of [text, [text], Buffer.from(text)])
+      expect(() => resolveOptions({ seeds })).toThrow('must begin a comment with #')
+  })
+
+  it("lets no word of the remark become a function's seed", () => {
+    expect(sampleSeeds('10.0.0.1 ; was 10.0.0.2\n;10.0.0.3\n10.0.0.4', 0)).toMatchObject({
+      seeds: ['10.0.0.4'],
+      skipped: expect.stringContaining('must begin a comment with #'),
+    })
+  })
+
+  it.each([
+    ['a ; b', ['a', 'b']],
+    ['a ; b ; c\nd e', ['a', 'b', 'c', 'd', 'e']],
+    ['10.0.0.1 ; 10.0.0.2 10.0.0.3', ['10.0.0.1', '10.0.0.2', '10.0.0.3']],
+    ['10.0.0.1 ; localhost ; seed.test', ['10.0.0.1', 'localhost', 'seed.test']],
+    ['10.0.0.1 # a ; was b', ['10.0.0.1']],
+  ])('otherwise separates seeds: %j', (text, seeds) => {
+    expect(seedList(text)).toEqual(seeds)
+  })
+})
+
 describe('The bytes of a file', () => {
   const text = '# seeds\r\n10.0.0.1\r\n10.0.0.2:7001\r\n'
 
