@@ -47,6 +47,11 @@ const FILES = {
           expect(typesOf(value)).toEqual([false, false, false])
       }
     }, 60000)`,
+  'simulates.test.js': `require('rollcall/sim/node')
+    it('converges', async () => {
+      const sim = new (require('rollcall/sim').Simulation)({ seed: 1, members: 3 })
+      await sim.runUntil(() => sim.converged())
+    }, 60000)`,
   'both.cjs': `Promise.all([import('rollcall'), import('rollcall/socket.io')]).then(([{ Cluster }, { createAdapter }]) =>
     console.log(Cluster === require('rollcall').Cluster && createAdapter === require('rollcall/socket.io').createAdapter))`,
   'member.cts': `import { Cluster } from 'rollcall'
@@ -81,6 +86,13 @@ describe.each(['jest@29.7.0', 'jest@30.5.2'])('%s', (jest) => {
   it('loads it in the jsdom environment', async () => {
     const packages = [jest, jest.replace('@', '-environment-jsdom@')].map((name) => `--package=${name}`)
     expect(await npx(...packages, 'jest', '--env=jsdom', 'loads')).toMatchObject(passed(1))
+  })
+
+  it('is told the flag that the simulator needs', async () => {
+    const told = (text) => ({ code: 1, errors: expect.stringContaining(text) })
+    expect(await npx(jest, 'simulates')).toMatchObject(told('set NODE_OPTIONS=--experimental-vm-modules'))
+    const flagged = await npx('--node-options=--experimental-vm-modules', jest, 'simulates')
+    expect(flagged).toMatchObject(jest.includes('@29') ? told('load it with import()') : passed(1))
   })
 
   it('may import the ES module too', async () => {
