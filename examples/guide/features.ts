@@ -22,7 +22,7 @@ await cluster.setMetadata({ http: 8080 }) // a few bytes that describe this memb
 
 // #region presence
 await cluster.presence.synced({ timeoutMs: 30_000 }) // there is no default timeout
-const entries = cluster.presence.get('online/ada') // one for each member that has set this key
+const isOnline = cluster.presence.get('online/ada').length > 0 // one entry for each member that has set this key
 cluster.presence.on('change', ({ member, changed, deleted }) => console.log(member.name, changed, deleted))
 // #endregion
 
@@ -51,7 +51,7 @@ cluster.lease('billing', {
 })
 // #endregion
 
-console.log(entries.length, 'entry,', copies.length, 'copies,', candidates.length, 'candidate')
+console.log(Number(isOnline), 'entry,', copies.length, 'copies,', candidates.length, 'candidate')
 console.log('owner:', owner.name, 'oldest:', oldest?.name)
 await cluster.leave()
 await worker.leave()

@@ -33,7 +33,7 @@ type FaultArgument = Argument & { readonly form: string; readonly repeats: true;
 export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
   partition: withOptions(sharedIn, fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50. Hosts that every side still reaches may follow the times, as in @30s..90s,shared=db,cache')),
   cut: withOptions(cutOptionsIn, fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. Options may follow the times, as in @30s..60s,stateful,tcp: both, stateful, reject, and tcp or udp. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others')),
-  crash: fault('crash', '<hosts>@<time>', '3@20s', 'kills processes; their hosts reply with ICMP port unreachable'),
+  crash: fault('crash', '<hosts>@<time>', '3@20s', 'kills processes; their hosts reply with ICMP port unreachable. In <hosts>, a number is a count of random hosts, so write m1 for that host'),
   exit: fault('exit', '<hosts>@<time>', '1@20s', 'processes exit without leaving; their members send an exit notice'),
   vanish: fault('vanish', '<hosts>@<time>', 'm3,m4@20s', 'machines disappear silently'),
   leave: fault('leave', '<hosts>@<time>', '10%@20s', 'members leave gracefully'),

@@ -13,6 +13,7 @@ const COUNTERPARTS: readonly (readonly [advice: string, names: string])[] = [
     'use host and port, or advertise for the address that peers are told',
     'address addr ip hostname bind bindaddr bindaddress bindhost',
   ],
+  ['pass it to start({ signal }) to give up starting, and call leave() to stop the member', 'signal abortsignal'],
   ['use port', 'bindport udpport gossipport'],
   ['use cluster', 'clustername clusterid namespace group'],
   ['use discover: "lan" or "machine"', 'multicast mdns'],

@@ -1,6 +1,6 @@
 /** What users write by habit from other libraries works, or is told the fix. */
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/index.ts'
+import { Cluster, ownersOf } from '../../src/index.ts'
 import { ORDINARY_KEY } from '../ordinary.ts'
 import { KEY, NO_SEED, OPTIONS, tryStart } from '../runtime/start-table.ts'
 import { FakeSurroundings, systemError } from './fakes.ts'
@@ -13,11 +13,16 @@ it.each([
   ['secret', 'use keys'],
   ['peers', 'use seeds'],
   ['bindAddr', 'use host'],
+  ['signal', 'start({ signal }) to give up starting, and call leave()'],
 ])('The option %s is told its counterpart, without its value or the list of all', (name, advice) => {
   const create = () => new Cluster({ [name]: 'hunter2' })
   expect(create).toThrow(`${name} is not an option; `)
   expect(create).toThrow(advice)
   expect(create).not.toThrow(/hunter2|suspicionFactor/)
+})
+
+it('ownersOf() with a number is told the option', () => {
+  expect(() => ownersOf([], 'user:7', 2)).toThrow('write ownersOf(members, key, { count: 2 })')
 })
 
 describe('start()', () => {

@@ -72,3 +72,8 @@ describe('A fault that does nothing', () => {
     ])
   })
 })
+
+it.each(['oneWay', 'asymmetric', 'direction'])('The option %s of a partition is told to use cut()', (name) => {
+  const sim = new Simulation({ seed: 1, members: 2 })
+  expect(() => sim.partition(['m0'], ['m1'], { [name]: true })).toThrow('To block one direction, write cut(from, to)')
+})
