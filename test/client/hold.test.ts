@@ -1,21 +1,20 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { Registry } from '../../src/client/drain/work.ts'
 import { Hold } from '../../src/client/intake/hold.ts'
 import { Inbox } from '../../src/client/intake/inbox.ts'
-import { STAGE, Work } from '../../src/client/intake/work.ts'
 import { Account } from '../../src/protocol/tools/memory.ts'
 import { FakeSurroundings } from '../cluster/fakes.ts'
 
 it('At half of the account, the hold drops the oldest messages of its longest line', () => {
   const surroundings = new FakeSurroundings()
   const context = { surroundings, unref: true, post() {}, memory: { received: new Account(6000) } }
-  const hold = new Hold({ ...context, inbox: new Inbox(context), work: new Work() })
+  const hold = new Hold({ ...context, inbox: new Inbox(context), work: new Registry() })
   const [dropped, delivered] = [[], []]
   let isReady = false
   const add = (key, name, bytes) =>
     hold.add(key, {
       bytes,
-      stage: STAGE.accepted,
       isReady: () => isReady,
       deliver: () => delivered.push(name),
       drop: () => dropped.push(name),

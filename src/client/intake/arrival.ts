@@ -1,11 +1,11 @@
 /** A message for the `message` event, from its arrival until every handler and reader has had it. */
 import type { Packer } from '../../layers/payload/packer.ts'
+import type { Ticket } from '../drain/tickets.ts'
 import type { Member } from '../member.ts'
 import type { Message, MessageHow, Reply } from '../message.ts'
 import type { Losses } from './losses.ts'
 import type { Delivery } from './mailbox.ts'
 import type { Recipients } from './received-message.ts'
-import type { Stage } from './work.ts'
 
 export interface ArrivalContext<M> {
   /** Undefined if the message cannot be read. */
@@ -17,13 +17,13 @@ export interface ArrivalContext<M> {
 interface Fields<M> {
   readonly from: Member<M>
   readonly how: MessageHow
-  readonly stage: Stage
+  readonly ticket: Ticket
 }
 
 export class Arrival<M> implements Delivery<M> {
   readonly from: Member<M>
   readonly how: MessageHow
-  readonly stage: Stage
+  readonly ticket: Ticket
   readonly reply: Reply<unknown>
   /** Only for a request to this member alone. */
   readonly recipients: Recipients | undefined
@@ -39,7 +39,7 @@ export class Arrival<M> implements Delivery<M> {
   constructor(
     context: ArrivalContext<M>,
     payload: Uint8Array,
-    { from, how, stage }: Fields<M>,
+    { from, how, ticket }: Fields<M>,
     reply: Reply<unknown>,
     recipients: Recipients | undefined,
   ) {
@@ -47,7 +47,7 @@ export class Arrival<M> implements Delivery<M> {
     this.payload = payload
     this.from = from
     this.how = how
-    this.stage = stage
+    this.ticket = ticket
     this.reply = reply
     this.recipients = recipients
   }

@@ -2,10 +2,14 @@
  * Begins the calls of one subscriber or `message` handler.
  *
  * A call begins while there is memory for it (pending-calls.ts). Other messages wait in a mailbox, and their senders are
- * asked to wait too (sender-holds.ts). The late messages of a leave wait apart, behind the handler's accepted work.
+ * asked to wait too (sender-holds.ts).
  */
 import { STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
+import type { Drain } from '../drain/drain.ts'
+import { HandlerWork, type LateWait } from '../drain/handler-work.ts'
+import type { Ticket } from '../drain/tickets.ts'
+import type { HandlerCall } from '../drain/work.ts'
 import type { Memory } from '../memory.ts'
 import type { Warn } from '../warn.ts'
 import { footprintOf } from './footprint.ts'
@@ -14,7 +18,6 @@ import type { Intake } from './intake.ts'
 import { type Delivery, type Gap, Mailbox } from './mailbox.ts'
 import { type PendingCall, PendingCalls } from './pending-calls.ts'
 import type { SenderHolds } from './sender-holds.ts'
-import { type Entry, type HandlerCall, STAGE, type Stage } from './work.ts'
 
 /** A suspended call and its promises. */
 const CALL_BYTES = 512
@@ -28,6 +31,7 @@ const CHECK_MS = 250
 export interface QueueContext<M> {
   readonly surroundings: Surroundings
   readonly intake: Intake<M>
+  readonly drain: Drain
   readonly memory: Memory
   readonly warn: Warn
 }
@@ -44,17 +48,7 @@ interface QueueOptions {
 /** `late`: it came too late for a leave. `closed`: the cluster or the subscription has ended. `removed`: by `off()`. */
 export type DropCause = 'overflow' | 'late' | 'closed' | 'removed'
 
-/**
- * What a late message waits for, while its handler has accepted work. That also holds for the late ones before it.
- *
- * - `accepted`: all of that work.
- * - `late`: only the handler's other late calls. So quick ones pass, and slow ones do not pile up.
- * - `nothing`: the accepted work may be waiting for it.
- */
-export type LateWait = 'accepted' | 'late' | 'nothing'
-
-/** As an entry of the registry, it stands for the messages that wait. */
-export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry {
+export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   readonly holds: SenderHolds
   protected readonly concurrency: number
   readonly #context: QueueContext<M>
@@ -63,18 +57,12 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   readonly #calls: PendingCalls
   /** Hands the inbox the messages that may begin. */
   readonly #feed: () => void
-  /** Both are created at their first message. */
+  readonly #work: HandlerWork<Item>
+  /** Created at its first message. */
   #mailbox: Mailbox<Item> | undefined
-  #late: Mailbox<Item> | undefined
-  /** How many of the first late messages wait for nothing, and how many at most for late calls. */
-  #urgent = 0
-  #serial = 0
   /** How long the latest call took. */
   #durationMs = 0
   #pending = 0
-  #acceptedCalls = 0
-  /** The pending calls that may be waiting for this member's leave. */
-  #leavingCalls = 0
   #check: Timer | undefined
   /** Counted in checks, so that a stall of this process adds little. */
   #stalledMs = 0
@@ -89,10 +77,15 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     this.holds = holds
     this.#calls = new PendingCalls(context.surroundings, context.memory.budget)
     this.#feed = context.intake.inbox.feed(SHARED_TURN, { hasNext: () => this.#hasNext, next: () => this.#next() })
-  }
-
-  get stage(): Stage | undefined {
-    return this.#leavingCalls < this.concurrency ? (this.#mailbox?.stage ?? this.#late?.stage) : undefined
+    this.#work = new HandlerWork(context.drain, {
+      concurrency,
+      backlog: () => this.#mailbox,
+      newMailbox: () => this.#newMailbox(),
+      isRequest: (item) => this.isRequest(item),
+      take: (entry, ticket) => this.#take(entry, ticket),
+      dropLate: (item) => this.drop(item, 'late'),
+      end: () => this.end(),
+    })
   }
 
   /** Whether any messages wait, apart from late ones. */
@@ -102,10 +95,10 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
 
   /** Needs a turn of the inbox. */
   receive(item: Item, wait: LateWait = 'accepted'): void {
-    if (item.stage !== STAGE.late && !this.hasBacklog && this.#hasRoom) return this.begin(item, item.stage)
-    this.#enqueue(item)
-    if (wait === 'nothing') this.#urgent = this.#late?.size ?? 0
-    if (wait === 'late') this.#serial = this.#late?.size ?? 0
+    if (!this.#work.defer(item, wait, this.#mayBurst)) {
+      if (!this.hasBacklog && this.#hasRoom) return this.begin(item, item.ticket)
+      this.#enqueue(item)
+    }
     if (!this.#hasNext) return
     this.#next()
     this.#feed()
@@ -113,7 +106,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
 
   /** The handler runs in a microtask at the earliest. */
   receiveLater(item: Item): void {
-    this.#enqueue(item)
+    if (!this.#work.defer(item, 'accepted', this.#mayBurst)) this.#enqueue(item)
     this.#context.surroundings.handedOver()
     void Promise.resolve().then(this.#feedInContext)
   }
@@ -121,26 +114,25 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   /** Repeats a gap behind the messages that came before it, if any are waiting. */
   addGap(gap: Gap): void {
     this.#mailbox?.addGap(gap)
-    this.#late?.addGap(gap)
+    this.#work.addGap(gap)
   }
 
   /** Drops the messages that wait. */
   end(cause: 'closed' | 'removed' = 'closed'): void {
-    for (const mailbox of [this.#mailbox, this.#late])
-      for (let entry = mailbox?.shift(); entry !== undefined; entry = mailbox?.shift())
-        if ('payload' in entry) this.drop(entry, mailbox === this.#late ? 'late' : cause)
+    for (let entry = this.#mailbox?.shift(); entry !== undefined; entry = this.#mailbox?.shift())
+      if ('payload' in entry) this.drop(entry, cause)
+    this.#work.discard()
     this.#check?.cancel()
     this.#check = undefined
-    this.#context.intake.work.delete(this)
     this.holds.release()
   }
 
   /** Decodes the message, and passes it to {@link run} unless it cannot be read. */
-  protected abstract begin(item: Item, stage: Stage): void
+  protected abstract begin(item: Item, ticket: Ticket): void
 
   protected abstract drop(item: Item, cause: DropCause): void
 
-  /** Its caller waits for a reply, so it begins even after the cutoff. */
+  /** Its caller waits for a reply. */
   protected abstract isRequest(item: Item): boolean
 
   /** Its caller has given up while it waited. */
@@ -149,9 +141,9 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   /** Whether its sender can be made to wait. */
   protected abstract canHold(item: Item): boolean
 
-  protected run(item: Item, stage: Stage, data: unknown, start: () => Promise<unknown> | undefined): void {
-    const call: HandlerCall = { consumer: this.#name, stage, hasCalledLeave: false }
-    const result = this.#context.intake.work.run(call, start)
+  protected run(item: Item, ticket: Ticket, data: unknown, start: () => Promise<unknown> | undefined): void {
+    const call: HandlerCall = { consumer: this.#name, ticket, hasCalledLeave: false }
+    const result = this.#context.drain.work.run(call, start)
     if (result === undefined) return this.#onCallEnded(0)
     this.#watch(call, this.#calls.add(result, CALL_BYTES + footprintOf(data, item.payload.length)))
   }
@@ -170,10 +162,11 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
   }
 
   get #hasNext(): boolean {
-    if (this.hasBacklog) return this.#hasRoom
-    if (this.#late?.isEmpty !== false) return false
-    const hasLateCalls = this.#pending > this.#acceptedCalls + this.#leavingCalls
-    return (this.#acceptedCalls === 0 || this.#urgent > 0 || (this.#serial > 0 && !hasLateCalls)) && this.#hasRoom
+    return (this.hasBacklog || this.#work.hasLate) && this.#hasRoom
+  }
+
+  get #mayBurst(): boolean {
+    return this.holds.idleMs < STALL_TIMEOUT_MS
   }
 
   readonly #feedInContext = (): void => {
@@ -185,38 +178,34 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     this.#feed()
   }
 
+  #newMailbox(): Mailbox<Item> {
+    return new Mailbox(this.#context.memory.received, this.#overheadBytes)
+  }
+
   #enqueue(item: Item): void {
-    const { intake, memory } = this.#context
-    const isLate = item.stage === STAGE.late
-    const mailbox = isLate
-      ? (this.#late ??= new Mailbox(memory.received, this.#overheadBytes))
-      : (this.#mailbox ??= new Mailbox(memory.received, this.#overheadBytes))
+    const mailbox = (this.#mailbox ??= this.#newMailbox())
     const isBehind = mailbox.bytes > HOLD_BYTES
-    const outcome = mailbox.add(item, this.holds.idleMs < STALL_TIMEOUT_MS)
-    if (outcome === 'queued') intake.work.add(this)
-    // A leaving member must not slow its senders down for messages that it may never handle.
-    if (!isLate && isBehind && outcome !== 'dropped' && this.canHold(item)) this.holds.add(item.from)
-    if (!isLate) this.#check ??= this.#scheduleCheck()
-    if (outcome === 'overflow') this.drop(item, isLate ? 'late' : 'overflow')
+    const outcome = mailbox.add(item, this.#mayBurst)
+    if (outcome === 'queued') this.#work.onQueued()
+    if (isBehind && outcome !== 'dropped' && this.canHold(item)) this.holds.add(item.from)
+    this.#check ??= this.#scheduleCheck()
+    if (outcome === 'overflow') this.drop(item, 'overflow')
   }
 
   #next(): void {
-    const { work, cutoff } = this.#context.intake
-    const mailbox = (this.hasBacklog ? this.#mailbox : this.#late) as Mailbox<Item>
-    const entry = mailbox.shift() as Item | Gap
-    const isUrgent = mailbox === this.#late && this.#urgent > 0
-    if (isUrgent) this.#urgent--
-    if (mailbox === this.#late && this.#serial > 0) this.#serial--
+    const entry = this.#mailbox?.shift()
+    if (entry === undefined) return this.#work.nextLate(this.#durationMs)
     if (this.#stalledMs > this.#patienceMs && this.concurrency < Infinity) this.#patienceMs = 2 * this.#stalledMs
     this.#stalledMs = 0
+    this.#take(entry)
+    this.#work.onTaken()
+    if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2) this.holds.release()
+  }
+
+  #take(entry: Item | Gap, ticket?: Ticket): void {
     if (!('payload' in entry)) entry.emit()
     else if (this.isCancelled(entry)) this.holds.onProgress()
-    else if (entry.stage !== STAGE.late || this.isRequest(entry)) this.begin(entry, entry.stage)
-    else if (cutoff.allows(isUrgent ? 0 : this.#durationMs)) this.begin(entry, STAGE.begun)
-    else this.drop(entry, 'late')
-    if (this.hasBacklog || this.#late?.isEmpty === false) work.onChange?.()
-    else work.delete(this)
-    if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2) this.holds.release()
+    else this.begin(entry, ticket ?? entry.ticket)
   }
 
   /** A method of its own, so that a pending call does not keep its message. */
@@ -237,10 +226,9 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> implements Entry
     this.holds.onProgress()
   }
 
-  #count({ stage, hasCalledLeave }: HandlerCall, sign: 1 | -1): void {
+  #count(call: HandlerCall, sign: 1 | -1): void {
     this.#pending += sign
-    if (hasCalledLeave) this.#leavingCalls += sign
-    else if (stage === STAGE.accepted || stage === STAGE.own) this.#acceptedCalls += sign
+    this.#work.count(call, sign)
   }
 
   #scheduleCheck(): Timer {

@@ -7,9 +7,10 @@
 import { UNPACKED_SHARE } from '../stream.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
+import { earlierOf, type Ticket } from '../drain/tickets.ts'
+import type { Entry, Work } from '../drain/work.ts'
 import type { Memory } from '../memory.ts'
 import { type Inbox, SHARED_TURN } from './inbox.ts'
-import type { Entry, Stage, Work } from './work.ts'
 
 /** Long enough for a member to be listed here, or for a service to get ready after start(). */
 export const HOLD_MS = 5000
@@ -17,7 +18,7 @@ export const HOLD_MS = 5000
 export interface Held {
   /** The memory that it holds. */
   readonly bytes: number
-  readonly stage: Stage
+  readonly ticket: Ticket
   /** Whether what it waits for exists now. */
   isReady(): boolean
   /** Called in a turn of the inbox. */
@@ -55,12 +56,9 @@ export class Hold implements Entry {
   }
 
   /** A leave waits only for the messages that are being released. */
-  get stage(): Stage | undefined {
-    let earliest: Stage | undefined
-    for (const line of this.#lines.values()) {
-      const stage = readyItemOf(line)?.stage
-      if (stage !== undefined && stage < (earliest ?? Infinity)) earliest = stage
-    }
+  get ticket(): Ticket | undefined {
+    let earliest: Ticket | undefined
+    for (const line of this.#lines.values()) earliest = earlierOf(earliest, readyItemOf(line)?.ticket)
     return earliest
   }
 
@@ -129,7 +127,7 @@ export class Hold implements Entry {
     const { work } = this.#context
     this.#count(line, -item.bytes)
     if (line.items.size === 0) this.#lines.delete(line.key)
-    if (this.#lines.size > 0) work.onChange?.()
+    if (this.#lines.size > 0) work.changed()
     else this.#onEmpty()
     return item
   }

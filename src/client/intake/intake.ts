@@ -6,34 +6,34 @@
  *                  └─► hold ──────┘           └─► hold ─► inbox ─┘    └─► mailbox ─► inbox ─┘
  * ```
  *
- * Each waiting message and each running handler is in the registry (work.ts), with the stage that its arrival has given
- * it (fences.ts).
+ * Each waiting message and each running handler is work for a leave, with the ticket that it has got at its arrival.
  */
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Claim } from '../../protocol/types.ts'
 import type { MessageGate, Surroundings } from '../../surroundings.ts'
+import type { Drain } from '../drain/drain.ts'
+import type { Ticket } from '../drain/tickets.ts'
+import type { Entry } from '../drain/work.ts'
 import type { Member } from '../member.ts'
 import type { Memory } from '../memory.ts'
 import type { MemberEvent, View } from '../view.ts'
-import { Cutoff } from './cutoff.ts'
-import { Fences } from './fences.ts'
 import { MESSAGE_BYTES } from './footprint.ts'
 import { Hold } from './hold.ts'
 import { Inbox, type InboxCommand } from './inbox.ts'
 import { type Sender, Senders } from './senders.ts'
-import { type Entry, type Stage, Work } from './work.ts'
 
 /** What a feature does with its received messages. */
 export interface Receiver<M, Message> {
   /** The size of a message that is to wait for its sender's admission. Without this, such a message is dropped at once. */
   keep?(message: Message): number
   /** Called in a turn of the inbox. */
-  deliver(message: Message, from: Member<M>, stage: Stage): void
+  deliver(message: Message, from: Member<M>, ticket: Ticket): void
   drop?(message: Message, cause: 'hidden' | 'closed'): void
 }
 
 interface IntakeContext<M> {
   readonly view: View<M>
+  readonly drain: Drain
   readonly surroundings: Surroundings
   readonly unref: boolean
   readonly memory: Memory
@@ -42,22 +42,21 @@ interface IntakeContext<M> {
 
 export class Intake<M> {
   readonly senders: Senders<M>
-  readonly fences: Fences
-  readonly cutoff: Cutoff = new Cutoff()
-  readonly work: Work = new Work()
   readonly inbox: Inbox
   readonly hold: Hold
   readonly #view: View<M>
+  readonly #drain: Drain
   readonly #gate: MessageGate | undefined
 
   constructor(context: IntakeContext<M>) {
-    const { view, surroundings } = context
+    const { view, drain, surroundings } = context
     this.#view = view
     this.#gate = surroundings.messageGate?.()
     this.senders = new Senders(view)
-    this.fences = new Fences(view, surroundings)
+    this.#drain = drain
     this.inbox = new Inbox(context)
-    this.hold = new Hold({ ...context, inbox: this.inbox, work: this.work })
+    this.hold = new Hold({ ...context, inbox: this.inbox, work: drain.work })
+    drain.onLeave(() => this.hold.releaseSoon())
   }
 
   /** One sender's messages reach the receiver in their order. */
@@ -65,26 +64,21 @@ export class Intake<M> {
     sender: Sender,
     message: Message,
     receiver: Receiver<M, Message>,
-    stage: Stage = this.fences.stageOf(sender.name),
+    ticket: Ticket = this.#drain.ticketOfMessage(sender.name),
   ): void {
     const { name, instance } = sender
     const from = this.senders.find(sender)
-    this.fences.onProgress(name)
+    this.#drain.onProgress(name)
     if (receiver.keep !== undefined && (from === undefined || this.hold.has(instance)))
-      return this.#holdForSender(sender, message, receiver, stage)
+      return this.#holdForSender(sender, message, receiver, ticket)
     if (from === undefined) return receiver.drop?.(message, 'hidden')
-    if (this.inbox.hasTime) return this.inbox.push(name, () => this.#deliver(message, from, receiver, stage))
-    const arrival: Entry = { stage, end: () => receiver.drop?.(message, 'closed') }
-    this.work.add(arrival)
+    if (this.inbox.hasTime) return this.inbox.push(name, () => this.#deliver(message, from, receiver, ticket))
+    const arrival: Entry = { ticket, end: () => receiver.drop?.(message, 'closed') }
+    this.#drain.work.add(arrival)
     this.inbox.push(name, () => {
-      this.#deliver(message, from, receiver, stage)
-      this.work.delete(arrival)
+      this.#deliver(message, from, receiver, ticket)
+      this.#drain.work.delete(arrival)
     })
-  }
-
-  /** Runs the handler of an event as work. */
-  runHandler(consumer: string, start: () => Promise<unknown> | undefined): void {
-    void this.work.run({ consumer, stage: this.cutoff.stageOfEvent, hasCalledLeave: false }, start)
   }
 
   /** Runs a handler in order with that sender's other direct messages, which the simulator may delay. */
@@ -104,30 +98,24 @@ export class Intake<M> {
     this.hold.release()
   }
 
-  onFence(name: string): void {
-    this.fences.onFence(name)
-    this.work.onChange?.()
-  }
-
   /** The view must show the event already. Returns whether a departed instance has come back. */
   onPeer(event: PeerEvent, shown: MemberEvent<M> | undefined): boolean {
-    this.fences.onPeer(event, shown?.type === 'join')
-    this.work.onChange?.()
+    this.#drain.onPeer(event, shown?.type === 'join')
     return this.senders.onPeer(event, shown)
   }
 
-  #deliver<Message>(message: Message, from: Member<M>, receiver: Receiver<M, Message>, stage: Stage): void {
-    receiver.deliver(message, this.senders.asOfNow(from), stage)
-    this.fences.onProgress(from.name)
+  #deliver<Message>(message: Message, from: Member<M>, receiver: Receiver<M, Message>, ticket: Ticket): void {
+    receiver.deliver(message, this.senders.asOfNow(from), ticket)
+    this.#drain.onProgress(from.name)
   }
 
-  #holdForSender<Message>(sender: Sender, message: Message, receiver: Receiver<M, Message>, stage: Stage): void {
+  #holdForSender<Message>(sender: Sender, message: Message, receiver: Receiver<M, Message>, ticket: Ticket): void {
     const find = (): Member<M> | undefined => this.senders.find(sender)
     const held = {
       bytes: MESSAGE_BYTES + (receiver.keep?.(message) ?? 0),
-      stage,
+      ticket,
       isReady: () => find() !== undefined,
-      deliver: () => this.#deliver(message, find() as Member<M>, receiver, stage),
+      deliver: () => this.#deliver(message, find() as Member<M>, receiver, ticket),
       drop: (isFull: boolean) => receiver.drop?.(message, isFull || find() === undefined ? 'hidden' : 'closed'),
     }
     this.hold.add(sender.instance, held, sender.name)

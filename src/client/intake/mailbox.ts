@@ -3,13 +3,13 @@ import { Packer } from '../../layers/payload/packer.ts'
 import { PEER_QUEUE_RESERVE, STEADY_QUEUE_LIMIT } from '../../protocol/tools/queue-limits.ts'
 import type { Account } from '../../protocol/tools/memory.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
+import { type Ticket, Tickets } from '../drain/tickets.ts'
 import type { Member } from '../member.ts'
-import { type Stage, StageCounts } from './work.ts'
 
 /** One message, which all of its handlers share. */
 export interface Delivery<M = unknown> {
   readonly from: Member<M>
-  readonly stage: Stage
+  readonly ticket: Ticket
   payload: Uint8Array
   /** In how many it waits. Its payload is charged to the account once. */
   mailboxes: number
@@ -29,7 +29,7 @@ export class Mailbox<Item extends Delivery> {
   readonly #packer = new Packer()
   /** Bound: the account. */
   readonly #entries = new Queue<Item | Gap>()
-  readonly #stages = new StageCounts()
+  readonly #tickets = new Tickets()
   #bytes = 0
   /** Key: name. Bound: the entries, as for those below. */
   readonly #bytesFrom = new Map<string, number>()
@@ -57,8 +57,8 @@ export class Mailbox<Item extends Delivery> {
   }
 
   /** The earliest among its messages. */
-  get stage(): Stage | undefined {
-    return this.#stages.earliest
+  get ticket(): Ticket | undefined {
+    return this.#tickets.earliest
   }
 
   /** `dropped` follows {@link Mailbox.dropUntilGap}. */
@@ -113,7 +113,7 @@ export class Mailbox<Item extends Delivery> {
     if (!('payload' in entry)) return void (this.#account.used += bytes)
     const others = sign === 1 ? entry.mailboxes++ : --entry.mailboxes
     this.#account.used += others === 0 ? bytes : sign * REFERENCE_BYTES
-    this.#stages.add(entry.stage, sign)
+    this.#tickets.add(entry.ticket, sign)
   }
 
   #bytesOf(entry: Item | Gap): number {

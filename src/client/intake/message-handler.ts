@@ -1,10 +1,10 @@
 /** One handler of the `message` event, and the messages that wait for it. */
+import type { Ticket } from '../drain/tickets.ts'
 import type { Isolated } from '../isolate.ts'
 import type { Arrival } from './arrival.ts'
 import { MESSAGE_BYTES } from './footprint.ts'
 import { type DropCause, HandlerQueue, type QueueContext } from './handler-queue.ts'
 import { type HoldsContext, SenderHolds } from './sender-holds.ts'
-import type { Stage } from './work.ts'
 
 /** For the caller of `ask()`. */
 const REFUSALS: Readonly<Record<DropCause, string>> = {
@@ -36,9 +36,9 @@ export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
     else this.receive(arrival, arrival.how === 'ask' || sent > this.#sentWhenIdle ? 'nothing' : 'late')
   }
 
-  protected begin(arrival: Arrival<M>, stage: Stage): void {
+  protected begin(arrival: Arrival<M>, ticket: Ticket): void {
     const message = arrival.open()
-    if (message !== undefined) this.run(arrival, stage, message.data, () => this.#call(message))
+    if (message !== undefined) this.run(arrival, ticket, message.data, () => this.#call(message))
   }
 
   protected drop(arrival: Arrival<M>, cause: DropCause): void {

@@ -1,8 +1,9 @@
 /** Queues the broadcasts of admitted senders for the inbox. Gossip has no backpressure, so the queue has a bound of its own. */
 import type { ClientContext } from '../../client/client.ts'
+import { type Ticket, Tickets } from '../../client/drain/tickets.ts'
+import type { Entry } from '../../client/drain/work.ts'
 import { MESSAGE_BYTES } from '../../client/intake/footprint.ts'
 import { SHARED_TURN } from '../../client/intake/inbox.ts'
-import { type Entry, STAGE, type Stage, StageCounts } from '../../client/intake/work.ts'
 import type { Member } from '../../client/member.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { shareOf } from '../../protocol/tools/memory.ts'
@@ -15,17 +16,17 @@ const ENDED_LIMIT = 256
 
 export interface DeliveryParts<M> extends Pick<
   ClientContext<M, unknown>,
-  'intake' | 'lifecycle' | 'losses' | 'memory'
+  'intake' | 'drain' | 'lifecycle' | 'losses' | 'memory'
 > {
   /** Runs the service's handlers within the call. */
-  readonly deliver: (delivery: Delivery, from: Member<M>, stage: Stage) => void
+  readonly deliver: (delivery: Delivery, from: Member<M>, ticket: Ticket) => void
   readonly onOverflow: () => void
 }
 
 interface Queued<M> {
   readonly delivery: Delivery
   readonly from: Member<M>
-  readonly stage: Stage
+  readonly ticket: Ticket
 }
 
 export class Deliveries<M> implements Entry {
@@ -33,7 +34,7 @@ export class Deliveries<M> implements Entry {
   /** Requests go first, because their callers wait. Bound of both: a share of the memory budget. */
   readonly #requests = new Queue<Queued<M>>()
   readonly #broadcasts = new Queue<Queued<M>>()
-  readonly #stages = new StageCounts()
+  readonly #tickets = new Tickets()
   /** Key: instance. */
   readonly #ended = new BoundedMap<string, true>(ENDED_LIMIT)
   readonly #feed: () => void
@@ -49,8 +50,8 @@ export class Deliveries<M> implements Entry {
   }
 
   /** No fence stops broadcasts, so a leave waits only for those that came before it. */
-  get stage(): Stage | undefined {
-    return this.#stages.earliest === STAGE.accepted ? STAGE.accepted : undefined
+  get ticket(): Ticket | undefined {
+    return this.#tickets.earliestInTime
   }
 
   /**
@@ -58,11 +59,11 @@ export class Deliveries<M> implements Entry {
    * one that a peer has reported as running. Without a `join` in time, that author is shown as gone.
    */
   add(delivery: Delivery): void {
-    const { intake, lifecycle, losses } = this.#parts
+    const { intake, drain, lifecycle, losses } = this.#parts
     const { from: author, unlisted, data } = delivery
-    const stage = lifecycle.isDraining || lifecycle.isDeparting ? STAGE.late : STAGE.accepted
+    const ticket = drain.ticket('broadcast')
     const known = intake.senders.find(author)
-    if (known !== undefined) return this.#enqueue({ delivery, from: known, stage })
+    if (known !== undefined) return this.#enqueue({ delivery, from: known, ticket })
     const admitted = unlisted && intake.senders.admit(unlisted.claim)
     const find = (): Member<M> | undefined => intake.senders.find(author) ?? admitted
     const waitsForJoin = (): boolean =>
@@ -72,10 +73,10 @@ export class Deliveries<M> implements Entry {
     const pass = (): void => {
       const from = find()
       if (from === undefined) losses.onUnhandled(author.name, 'hidden')
-      else this.#enqueue({ delivery, from, stage })
+      else this.#enqueue({ delivery, from, ticket })
     }
     if (isReady()) return pass()
-    const held = { bytes: MESSAGE_BYTES + data.length, stage, isReady, deliver: pass, drop: pass }
+    const held = { bytes: MESSAGE_BYTES + data.length, ticket, isReady, deliver: pass, drop: pass }
     intake.hold.add(`broadcasts of ${author.instance}`, held)
   }
 
@@ -91,24 +92,26 @@ export class Deliveries<M> implements Entry {
   }
 
   #enqueue(queued: Queued<M>): void {
-    const { delivery, stage } = queued
+    const { delivery, ticket } = queued
     const { memory, onOverflow } = this.#parts
     if (this.#bytes + costOf(delivery) > shareOf(memory.budget, 'receivedBroadcasts')) return onOverflow()
     const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
     queue.push(queued)
     this.#bytes += costOf(delivery)
-    this.#stages.add(stage, 1)
+    this.#tickets.add(ticket, 1)
     this.#feed()
-    if (this.size > 0) this.#parts.intake.work.add(this)
+    if (this.size > 0) this.#parts.drain.work.add(this)
   }
 
   #deliverNext(): void {
-    const { intake, deliver } = this.#parts
-    const { delivery, from, stage } = (this.#requests.size > 0 ? this.#requests : this.#broadcasts).shift() as Queued<M>
+    const { intake, drain, deliver } = this.#parts
+    const { delivery, from, ticket } = (
+      this.#requests.size > 0 ? this.#requests : this.#broadcasts
+    ).shift() as Queued<M>
     this.#bytes -= costOf(delivery)
-    this.#stages.add(stage, -1)
-    deliver(delivery, intake.senders.asOfNow(from), stage)
-    if (this.size === 0) intake.work.delete(this)
-    else intake.work.onChange?.()
+    this.#tickets.add(ticket, -1)
+    deliver(delivery, intake.senders.asOfNow(from), ticket)
+    if (this.size === 0) drain.work.delete(this)
+    else drain.work.changed()
   }
 }

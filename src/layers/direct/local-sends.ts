@@ -1,6 +1,7 @@
 /** The one-way messages of a member to itself, from `send()` until their handler is due. */
 import type { ClientContext } from '../../client/client.ts'
-import type { Entry, Stage } from '../../client/intake/work.ts'
+import type { Ticket } from '../../client/drain/tickets.ts'
+import type { Entry } from '../../client/drain/work.ts'
 import { recordCost } from '../../client/memory.ts'
 import { PEER_QUEUE_RESERVE } from '../../protocol/tools/queue-limits.ts'
 import type { Arrivals } from './arrivals.ts'
@@ -12,7 +13,7 @@ import type { LocalRequests } from './local-requests.ts'
 const RECORD_BYTES = 768
 
 interface LocalSend extends Entry {
-  readonly stage: Stage
+  readonly ticket: Ticket
   readonly data: Uint8Array
 }
 
@@ -38,19 +39,19 @@ export class LocalSends<M> {
 
   /** False if the queue is full. */
   add(data: Uint8Array): boolean {
-    const { intake, losses, view } = this.#parts
+    const { drain, losses, view } = this.#parts
     const { name } = view.self
     if (!this.#hasRoomFor(data)) return false
     const id = --this.#lastId
     const end = (): void => {
       if (this.#take(id) !== undefined) losses.onUnhandled(name, 'closed')
     }
-    const send: LocalSend = { stage: intake.fences.stageOf(name), data, end }
+    const send: LocalSend = { ticket: drain.ticketOfMessage(name), data, end }
     this.#charge(data, 1)
     this.#waiting.set(id, send)
     this.#turns.add(id)
     losses.stats.sent++
-    intake.work.add(send)
+    drain.work.add(send)
     return true
   }
 
@@ -58,8 +59,8 @@ export class LocalSends<M> {
   arrive(id: number, from: Sender): void {
     const send = this.#take(id)
     if (send === undefined) return
-    this.#arrivals.addLocalSend(from, send.data, send.stage, () => this.#charge(send.data, -1))
-    this.#parts.intake.work.delete(send)
+    this.#arrivals.addLocalSend(from, send.data, send.ticket, () => this.#charge(send.data, -1))
+    this.#parts.drain.work.delete(send)
   }
 
   #hasRoomFor(data: Uint8Array): boolean {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Work } from '../../../src/client/intake/work.ts'
+import { Drain } from '../../../src/client/drain/drain.ts'
 import { Deliveries } from '../../../src/layers/broadcast/deliveries.ts'
 import { costOf } from '../../../src/layers/broadcast/kept.ts'
 
@@ -11,8 +11,8 @@ it('bounds and reports the broadcasts that wait for slow handlers, and lets requ
     intake: {
       inbox: { feed: (_, given) => ((feed = given), () => {}) },
       senders: { find: (author) => author, asOfNow: (member) => member },
-      work: new Work(),
     },
+    drain: new Drain({}),
     lifecycle: {},
     memory: { budget: { bytes: 48 * 2 ** 20 } },
     deliver: ({ how }) => handled.push(how),

@@ -1,12 +1,14 @@
 /** A stream whose `for await` loop is a handler: its body, and the items that it has yet to read, are work for a leave. */
 import { ItemStream, type Packed, type Packing, type StreamOptions } from '../stream.ts'
-import { type Entry, STAGE, type Stage, type Work } from './work.ts'
+import { STAGE, type Stage } from './stages.ts'
+import type { Ticket } from './tickets.ts'
+import type { Entry, Work } from './work.ts'
 
 export interface ReaderOptions<Item> extends StreamOptions<Item> {
   readonly work: Work
   /** What a warning calls the loop. */
   readonly consumer: string
-  readonly stageOfBeginning: Stage
+  readonly ticketOfBeginning: Ticket
 }
 
 export class Reader<Item> extends ItemStream<Item> {
@@ -15,21 +17,21 @@ export class Reader<Item> extends ItemStream<Item> {
   /** The number of the latest item, counted from 1. */
   #added: number
   /** The same for the latest item of each stage. */
-  readonly #latest: [number, number, number, number] = [-1, -1, -1, -1]
+  readonly #latest = [-1, -1, -1, -1]
   #isLoop = false
   /** How many bodies of the loop are about to begin, or are in their synchronous part. */
   #beginning = 0
 
   constructor(options: ReaderOptions<Item>) {
     super(options)
-    const { work, consumer, beginning, stageOfBeginning } = options
+    const { work, consumer, beginning, ticketOfBeginning } = options
     const stage = (): Stage | undefined => this.#stage
     this.#work = work
     this.#added = beginning.length
-    if (beginning.length > 0) this.#latest[stageOfBeginning] = beginning.length
+    if (beginning.length > 0) this.#latest[ticketOfBeginning] = beginning.length
     this.#entry = {
       consumer,
-      get stage(): Stage | undefined {
+      get ticket(): Ticket | undefined {
         return stage()
       },
     }
@@ -55,22 +57,22 @@ export class Reader<Item> extends ItemStream<Item> {
     return super.return()
   }
 
-  add(item: Item, stage: Stage, bytes?: number, packing?: Packing<Item>): void {
-    this.#latest[stage] = ++this.#added
+  add(item: Item, ticket: Ticket, bytes?: number, packing?: Packing<Item>): void {
+    this.#latest[ticket] = ++this.#added
     this.push(item, bytes, packing)
-    this.#work.onChange?.()
+    this.#work.changed()
   }
 
   /** `open` is called when the item's turn comes, and skips it after the cutoff. */
   addLate(open: Packed<Item>, bytes: number): void {
     const begin: Packed<Item> = () => {
       const item = open()
-      if (item !== undefined) this.#latest[STAGE.begun] = Math.max(this.#latest[STAGE.begun], this.#position)
+      if (item !== undefined) this.#latest[STAGE.begun] = Math.max(this.#latest[STAGE.begun] as number, this.#position)
       return item
     }
     this.#latest[STAGE.late] = ++this.#added
     this.pushPacked(begin, bytes)
-    this.#work.onChange?.()
+    this.#work.changed()
   }
 
   /** A body that calls leave() before its first `await` may await the leave, which must not wait for it. The loop is work again if it goes on. */

@@ -1,0 +1,327 @@
+/**
+ * The owner of a graceful leave, on the service's side: its phase, its deadline and its warning.
+ *
+ * A feature declares its kind of work, and gets a ticket that it keeps with that work in the registry (work.ts). The
+ * ticket holds the stage that the table in stages.ts gives that kind in the present phase.
+ *
+ * | Phase       | Peers see | Waits for                                                                    |
+ * |-------------|-----------|------------------------------------------------------------------------------|
+ * | `fencing`   | `leaving` | each peer's fence, and the work that came before it                          |
+ * | `finishing` | `leaving` | this member's calls and messages to itself                                   |
+ * | `closing`   | `leaving` | the handlers that have begun meanwhile, and their calls                      |
+ * | `departing` | `leave`   | the runtime's flush and announcement, and the handlers that have begun since |
+ *
+ * A member without handlers or open work begins at `departing`.
+ *
+ * Late messages reach their handlers while the drain has other work, so that a cache stays fresh for that work. `closing`
+ * is the cutoff, after which none begins: it could no longer call or publish, and more may follow without end.
+ */
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import type { Command, LeaveCommand } from '../../runtime/port.ts'
+import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
+import type { View } from '../view.ts'
+import type { Warn } from '../warn.ts'
+import { Fences } from './fences.ts'
+import { type DrainPhase, STAGE, stageOf, type WorkKind } from './stages.ts'
+import type { Ticket } from './tickets.ts'
+import { Registry, type Work } from './work.ts'
+
+/** For the flush and the announcement: several round trips, and about as long as a shutdown can be expected to wait. */
+const DEPARTURE_MS = 1000
+/** It fits into the ten seconds that Docker allows by default. */
+const LEAVE_MS = 8000
+/** No event says that a lease's job is no longer awaited. */
+const RECHECK_MS = 1000
+/** Node's timers can fire this much before their time. */
+const EARLY_MS = 1
+
+interface DrainContext {
+  readonly view: Pick<View<unknown>, 'self' | 'currentPeers'>
+  readonly surroundings: Surroundings
+  readonly unref: boolean
+  readonly warn: Warn
+}
+
+/** What a leave needs of the rest of its cluster. */
+export interface LeaveHost {
+  /** Undefined for the default. */
+  readonly timeoutMs: number | undefined
+  /** `running` and `joining` are those of the lifecycle. No other member has work to finish. */
+  readonly member: 'running' | 'joining' | 'other'
+  /** Whether peers may hand the service work. */
+  readonly hasHandler: boolean
+  /** Whether a handler must learn of `leaving` while it can still act, even without peers. */
+  readonly watchesSelf: boolean
+  post(command: Command): void
+  onDrain(): void
+  onDepart(): void
+  /** Keeps the member open after its announcement, while handlers run. */
+  setWorking(isWorking: boolean): void
+}
+
+export class Drain {
+  readonly #context: DrainContext
+  readonly #work = new Registry()
+  readonly #fences: Fences
+  /** Bound: the service's own calls. */
+  readonly #listeners = new Set<() => void>()
+  #phase: DrainPhase = 'running'
+  /** Undefined before leave(). */
+  #host: LeaveHost | undefined
+  #deadline = Infinity
+  /** The end of the leave, which handlers do not get. */
+  #departureMs = 0
+  /** As the runtime knows it. */
+  #isWorking = false
+  #check: { readonly timer: Timer; readonly isSoon: boolean } | undefined
+
+  constructor(context: DrainContext) {
+    this.#context = context
+    this.#fences = new Fences(context.surroundings)
+  }
+
+  // For the features.
+
+  get work(): Work {
+    return this.#work
+  }
+
+  /** From leave() on, and after the cluster's end. */
+  get hasBegun(): boolean {
+    return this.#phase !== 'running'
+  }
+
+  /** Calls the listener when a leave begins, once `self.leaving` shows a drain. Returns how to take that back. */
+  onLeave(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  /** For work of that kind that appears now. */
+  ticket(kind: WorkKind): Ticket {
+    return stageOf(kind, this.#phase)
+  }
+
+  /** For a message from that member that arrives now. */
+  ticketOfMessage(from: string): Ticket {
+    if (this.#phase === 'running') return this.ticket('message')
+    if (from === this.#context.view.self.name) return this.ticket('own-message')
+    return this.ticket(this.#fences.has(from) ? 'fenced-message' : 'message')
+  }
+
+  /** For a method's call that this member makes now. */
+  ticketOfCall(): Ticket {
+    return this.ticket(this.#hasFenced && this.#work.has(STAGE.begun) ? 'handler-call' : 'call')
+  }
+
+  /** Runs a handler as work of that kind. `consumer` is what a warning calls it. `start` must neither throw nor reject. */
+  run(kind: WorkKind, consumer: string, start: () => Promise<unknown> | undefined): void {
+    void this.#work.run({ consumer, ticket: this.ticket(kind), hasCalledLeave: false }, start)
+  }
+
+  /** Whether a message with that ticket begins only if {@link admitLate} agrees at its turn. */
+  isLate(ticket: Ticket): boolean {
+    return ticket === STAGE.late
+  }
+
+  /** Whether a late call that takes so long may begin. The first to find no other work passes the cutoff for all. */
+  admitLate(durationMs: number = -Infinity): boolean {
+    this.#passCutoff()
+    return this.#isBeforeCutoff && durationMs <= this.#workLeftMs
+  }
+
+  // For the intake.
+
+  /** A message of that peer has arrived, or has reached its handler. */
+  onProgress(name: string): void {
+    this.#fences.onProgress(name)
+  }
+
+  onFence(name: string): void {
+    this.#fences.onFence(name)
+    this.#work.changed()
+  }
+
+  /** `isRevealed`: the service now lists that peer. */
+  onPeer({ type, claim }: PeerEvent, isRevealed: boolean): void {
+    if (type === 'leave') this.#fences.forget(claim.name)
+    else if (isRevealed && this.#phase === 'fencing') this.#fences.await([claim.name])
+    this.#work.changed()
+  }
+
+  // For the session.
+
+  /** Whether any handler runs, or any message waits for one. After the end, these are the handlers of `close`. */
+  get hasWork(): boolean {
+    return this.#work.has(STAGE.late)
+  }
+
+  /** No handler runs any more, so a new request would be cut off by the end. A late handler undoes that while it runs. */
+  get isSpent(): boolean {
+    return this.#hasFenced && !this.hasWork
+  }
+
+  /** Whether handlers keep the member open after its announcement. */
+  get isWorking(): boolean {
+    return this.#isWorking
+  }
+
+  /** Until the deadline of the leave. */
+  get leftMs(): number {
+    return this.#deadline - this.#context.surroundings.now()
+  }
+
+  get isOverdue(): boolean {
+    return this.leftMs <= EARLY_MS
+  }
+
+  /** What warnings call the open work. */
+  get consumers(): Iterable<string> {
+    return this.#work.unfinished.keys()
+  }
+
+  /** The handler that is running has called leave(), and may await it. */
+  onLeaveCalled(): void {
+    this.#work.onLeaveCalled()
+  }
+
+  /** After the cluster's end, it only sets the deadline. */
+  begin(host: LeaveHost): void {
+    const { surroundings, view } = this.#context
+    const { timeoutMs = LEAVE_MS } = host
+    this.#host = host
+    this.#deadline = surroundings.now() + timeoutMs
+    this.#departureMs = Math.min(DEPARTURE_MS, timeoutMs / 2)
+    if (this.#isOver) return
+    if (this.#needsDrain(host)) {
+      this.#phase = 'fencing'
+      this.#fences.await(view.currentPeers().keys())
+      host.onDrain()
+      // The runtime keeps the deadline too, since a handler may block this thread.
+      host.post({ type: 'drain', forMs: this.#workLeftMs, leave: leaveCommand(host, this.#departureMs) })
+    } else this.depart()
+    if (!this.#isOver) this.#work.onChange = this.#onChange
+    inStartContext(surroundings, () => {
+      for (const listener of [...this.#listeners]) listener()
+    })
+    if (this.#phase !== 'departing' || this.#isWorking) this.#onChange()
+  }
+
+  /** Ends the drain, if there is one. The runtime does that at the deadline. */
+  depart(): void {
+    const host = this.#host
+    if (host === undefined || this.#phase === 'departing' || this.#isOver) return
+    const hasDrained = this.hasBegun
+    const leftMs = hasDrained ? Math.max(0, this.leftMs) : (host.timeoutMs ?? LEAVE_MS)
+    this.#phase = 'departing'
+    this.#fences.giveUp()
+    if (hasDrained && this.#isWorkOverdue) this.#work.onOverdue()
+    host.onDepart()
+    this.#reportWork()
+    host.post(leaveCommand(host, leftMs))
+  }
+
+  /** The cluster has ended. Warns of the handlers for which the time has run out. */
+  end(): void {
+    this.#phase = 'over'
+    this.#check?.timer.cancel()
+    this.#work.onChange = undefined
+    const unfinished = [...this.#work.unfinished].map(([consumer, count]) => `${consumer} (${count})`)
+    if (unfinished.length > 0 && this.#isWorkOverdue)
+      this.warnOfCut(unfinished.join(', '), undefined, '; a handler must not await leave()')
+  }
+
+  /** Follows the end of the features. The handlers of `close` are added after this. */
+  forgetWork(): void {
+    this.#work.end()
+  }
+
+  /** After the end: resolves once {@link hasWork} is false. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => (this.#work.onChange = () => this.hasWork || resolve()))
+  }
+
+  warnOfCut(what: string, remedy: string = 'let it end sooner', note: string = ''): void {
+    const message = `the leave has run out of time for ${what}; ${remedy}, or pass leave() a longer timeoutMs${note}`
+    this.#context.warn({ kind: 'leave-cut', about: what }, 'ROLLCALL_TIMEOUT', message)
+  }
+
+  get #isOver(): boolean {
+    return this.#phase === 'over'
+  }
+
+  get #hasFenced(): boolean {
+    return this.#phase !== 'running' && this.#phase !== 'fencing'
+  }
+
+  get #isBeforeCutoff(): boolean {
+    return !this.#hasFenced || this.#phase === 'finishing'
+  }
+
+  /** The time that handlers still have. */
+  get #workLeftMs(): number {
+    return this.leftMs - this.#departureMs
+  }
+
+  get #isWorkOverdue(): boolean {
+    return this.#workLeftMs <= EARLY_MS
+  }
+
+  get #hasWorkInTime(): boolean {
+    return !this.#isWorkOverdue && this.hasWork
+  }
+
+  get #awaitsFences(): boolean {
+    return this.#context.surroundings.now() < this.#fences.awaitedUntil
+  }
+
+  /** Peers may have sent a running member work that has yet to arrive. */
+  #needsDrain({ member, timeoutMs, hasHandler, watchesSelf }: LeaveHost): boolean {
+    if (member === 'other' || timeoutMs === 0) return false
+    if (this.#hasWorkInTime) return true
+    const mayGetWork = hasHandler && this.#context.view.currentPeers().size > 0
+    return member === 'running' && (watchesSelf || mayGetWork || this.#work.awaits(STAGE.own))
+  }
+
+  /** Passes it unless the drain would go on without late messages. */
+  #passCutoff(): void {
+    if (!this.hasBegun || !this.#isBeforeCutoff || this.#awaitsFences || this.#work.awaits(STAGE.own)) return
+    this.#phase = 'closing'
+    this.#fences.giveUp()
+  }
+
+  /** New work counts at once. Its end counts in a later turn, so that what a handler's end sets off comes first. */
+  readonly #onChange = (): void => {
+    const { surroundings, unref } = this.#context
+    if (this.#phase === 'departing' && !this.#isWorking) this.#reportWork()
+    if (this.#check?.isSoon || this.#isOver) return
+    this.#check?.timer.cancel()
+    const timer = surroundings.immediate?.(this.#advance) ?? surroundings.timer(0, this.#advance, { unref })
+    this.#check = { timer, isSoon: true }
+  }
+
+  readonly #advance = (): void => {
+    const { surroundings, unref } = this.#context
+    this.#check = undefined
+    if (this.#phase === 'fencing' && !this.#awaitsFences && !this.#work.has(STAGE.accepted)) {
+      this.#phase = 'finishing'
+      this.#fences.giveUp()
+    }
+    this.#passCutoff()
+    if (this.#phase === 'closing' && !this.#work.awaits(STAGE.begun)) inStartContext(surroundings, () => this.depart())
+    if (this.#phase === 'departing') this.#reportWork()
+    if (this.#isOver || (this.#phase === 'departing' && !this.#isWorking) || this.#check !== undefined) return
+    const dueMs = [RECHECK_MS, this.#fences.awaitedUntil - surroundings.now(), this.#workLeftMs].filter((ms) => ms > 0)
+    this.#check = { timer: surroundings.timer(Math.min(...dueMs), this.#advance, { unref }), isSoon: false }
+  }
+
+  #reportWork(): void {
+    if (this.#hasWorkInTime === this.#isWorking) return
+    this.#isWorking = !this.#isWorking
+    this.#host?.setWorking(this.#isWorking)
+  }
+}
+
+function leaveCommand({ timeoutMs = DEPARTURE_MS }: LeaveHost, longestMs: number): LeaveCommand {
+  return { type: 'leave', timeoutMs: Math.min(longestMs, timeoutMs), longestMs }
+}
