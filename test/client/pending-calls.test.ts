@@ -4,7 +4,6 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { PendingCalls } from '../../src/client/intake/pending-calls.ts'
-import { budgetFor } from '../../src/protocol/tools/memory.ts'
 
 const MIB = 1024 * 1024
 const CALL_BYTES = 10_000
@@ -13,7 +12,7 @@ const CALL_BYTES = 10_000
 function rig({ limitMiB, ownMiB = 10, heldBytes = CALL_BYTES }) {
   const heap = { usedBytes: ownMiB * MIB, limitBytes: limitMiB * MIB }
   const surroundings = { now: () => 0, heap: () => ({ ...heap, totalBytes: heap.usedBytes }) }
-  const calls = new PendingCalls(surroundings, budgetFor({ heapBytes: heap.limitBytes, containerBytes: Infinity }))
+  const calls = new PendingCalls(surroundings)
   const open = []
   function fill(most = 50_000) {
     const before = open.length
@@ -24,15 +23,15 @@ function rig({ limitMiB, ownMiB = 10, heldBytes = CALL_BYTES }) {
     }
     return open.length - before
   }
-  return { calls, open, fill, heap, usedMiB: () => Math.round(heap.usedBytes / MIB) }
+  return { calls, open, fill, usedMiB: () => Math.round(heap.usedBytes / MIB) }
 }
 
 it.each([
   ['at two thirds of a small heap', { limitMiB: 128 }, 85],
   ['after 128 MiB in a large heap', { limitMiB: 4096 }, 138],
-  ['before the heap is full, if they hold 100 times their message', { limitMiB: 128, heldBytes: 1e6 }, 117],
-  ["after a sixteenth of the budget, if the service's own data fills the heap", { limitMiB: 128, ownMiB: 100 }, 103],
-  ["after 1 MiB, if the service's own data is near the limit", { limitMiB: 128, ownMiB: 125 }, 126],
+  ['soon after, if they hold 100 times their message', { limitMiB: 128, heldBytes: 1e6 }, 90],
+  ["at half of what was free, if the service's own data fills the heap", { limitMiB: 128, ownMiB: 100 }, 114],
+  ["at the same half, if the service's own data is near the limit", { limitMiB: 128, ownMiB: 124 }, 126],
 ])('Hung calls stop %s', (_title, setup, usedMiB) => {
   const world = rig(setup)
   world.fill()
@@ -51,9 +50,7 @@ it('Each call that ends makes room for one more, although its memory is not coll
 })
 
 it('Promises that were collected without settling no longer count', async () => {
-  const { calls, open, fill, heap } = rig({ limitMiB: 128, heldBytes: 0 })
-  fill(1000)
-  heap.usedBytes = 100 * MIB
+  const { calls, open, fill } = rig({ limitMiB: 128 })
   fill()
   open.length = 0
   expect(calls.hasRoom).toBe(false)

@@ -75,7 +75,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
     this.#overheadBytes = overheadBytes
     this.concurrency = concurrency
     this.holds = holds
-    this.#calls = new PendingCalls(context.surroundings, context.memory.budget)
+    this.#calls = new PendingCalls(context.surroundings)
     this.#feed = context.intake.inbox.feed(SHARED_TURN, { hasNext: () => this.#hasNext, next: () => this.#next() })
     this.#work = new HandlerWork(context.drain, {
       concurrency,

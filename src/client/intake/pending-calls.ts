@@ -4,24 +4,16 @@
  * An estimate alone cannot decide that. A hung call holds its message, but a promise that a debouncer has dropped holds
  * nothing. So a handler waits only if the real heap agrees with the estimate, and dropped promises are discounted.
  */
-import { type MemoryBudget, shareOf } from '../../protocol/tools/memory.ts'
 import type { Surroundings } from '../../surroundings.ts'
+import { HeapGrowth, LEAST_BYTES, STEP_BYTES } from './heap-growth.ts'
 
 const MIB = 1024 * 1024
-
-/** The calls may always hold this much. The heap is read again each time that they have grown by it. */
-const STEP_BYTES = 64 * 1024
 
 /** With ample memory, calls wait once the process has grown by this much, and their estimate explains a quarter of that. */
 const GROWTH_BYTES = 128 * MIB
 
-/** How full the heap may be. Calls that hold little get the larger share, since the service's own data may fill it. */
+/** In a fuller heap, the calls may take half of what was free. The service's own data may fill the rest. */
 const HEAP_SHARE = 2 / 3
-const HEAP_SHARE_FOR_FEW = 0.9
-
-/** Calls below this estimate also pass a full heap, while the process has grown by less than this share of it. */
-const HARMLESS_BYTES = MIB
-const HARMLESS_GROWTH = 1 / 16
 
 /** Beyond this estimate, each further call is discounted if its promise is garbage-collected. */
 const WATCHED_BYTES = MIB
@@ -38,27 +30,24 @@ export interface PendingCall {
 
 export class PendingCalls {
   readonly #surroundings: Pick<Surroundings, 'now' | 'heap'>
-  readonly #fewBytes: number
+  readonly #growth = new HeapGrowth()
   #position = 0
   #bytes = 0
   /** A call may begin below this, without a look at the heap. So one that ends always makes room for another. */
-  #allowedBytes = STEP_BYTES
+  #allowedBytes = LEAST_BYTES
   #isRefusing = false
   /** The calls up to this position seem dropped. The estimate of the others is `#heldBytes`. */
   #droppedPosition = 0
   #heldBytes = 0
-  /** The least that the process has used since the calls began to pile up. */
-  #baseBytes = Infinity
   #backlogAt = -Infinity
   #collected: FinalizationRegistry<PendingCall> | undefined
 
-  constructor(surroundings: Pick<Surroundings, 'now' | 'heap'>, budget: MemoryBudget) {
+  constructor(surroundings: Pick<Surroundings, 'now' | 'heap'>) {
     this.#surroundings = surroundings
-    this.#fewBytes = shareOf(budget, 'fewCalls')
   }
 
   get hasRoom(): boolean {
-    if (this.#bytes >= this.#allowedBytes && this.#mayGrow()) this.#allowedBytes = this.#bytes + STEP_BYTES
+    if (this.#bytes >= this.#allowedBytes && this.#mayGrow()) this.#allowedBytes = this.#bytes + this.#growth.stepBytes
     this.#isRefusing = this.#bytes >= this.#allowedBytes
     return !this.#isRefusing
   }
@@ -81,25 +70,25 @@ export class PendingCalls {
     if (youngerBytes > 0 || !this.#isRefusing || this.#surroundings.now() < this.#backlogAt + BACKLOG_MS) return
     this.#droppedPosition = this.#position
     this.#heldBytes = 0
-    this.#baseBytes = Infinity
+    this.#growth.reset()
   }
 
   #remove(call: PendingCall): void {
     this.#bytes -= call.bytes
     if (call.position > this.#droppedPosition) this.#heldBytes -= call.bytes
     call.bytes = 0
-    this.#allowedBytes = Math.min(this.#allowedBytes, this.#bytes + STEP_BYTES)
-    if (this.#heldBytes < STEP_BYTES) this.#baseBytes = Infinity
+    const { stepBytes } = this.#growth
+    this.#allowedBytes = Math.max(LEAST_BYTES, Math.min(this.#allowedBytes, this.#bytes + stepBytes))
+    if (this.#heldBytes < Math.max(LEAST_BYTES, stepBytes)) this.#growth.reset()
   }
 
   #mayGrow(): boolean {
     const heap = this.#surroundings.heap?.()
     if (heap === undefined) return this.#heldBytes < GROWTH_BYTES
-    const { usedBytes, limitBytes, totalBytes } = heap
-    this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
-    const grownBytes = totalBytes - this.#baseBytes
-    if (this.#heldBytes < HARMLESS_BYTES && grownBytes < limitBytes * HARMLESS_GROWTH) return true
-    if (grownBytes > GROWTH_BYTES && this.#heldBytes > GROWTH_BYTES / 4) return false
-    return usedBytes < limitBytes * (this.#heldBytes < this.#fewBytes ? HEAP_SHARE_FOR_FEW : HEAP_SHARE)
+    const { usedBytes, limitBytes } = heap
+    const growth = this.#growth
+    growth.onReading(heap, this.#position)
+    if (growth.bytes > GROWTH_BYTES && this.#heldBytes > GROWTH_BYTES / 4) return false
+    return usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < limitBytes - usedBytes
   }
 }

@@ -37,15 +37,13 @@ export function budgetFor({ heapBytes, containerBytes }: MemoryLimits): MemoryBu
 export const AMPLE_BUDGET: MemoryBudget = budgetFor({ heapBytes: 4096 * MIB, containerBytes: Infinity })
 
 /** The shares of a budget that the buffers outside the accounts may take. */
-const SHARES: Readonly<Record<'burst' | 'receivedBroadcasts' | 'waitingBroadcasts' | 'fewCalls', number>> = {
+const SHARES: Readonly<Record<'burst' | 'receivedBroadcasts' | 'waitingBroadcasts', number>> = {
   /** What waits to enter a queue. An empty one then takes all of it. */
   burst: 5 / 16,
   /** Broadcasts that are kept for repairs, and as much for those that wait for a handler. */
   receivedBroadcasts: 1 / 8,
   /** Broadcasts that wait to be sent, and as much for those whose author is unknown. */
   waitingBroadcasts: 1 / 16,
-  /** A handler's pending calls, even if the service's own data fills most of the heap. */
-  fewCalls: 1 / 16,
 }
 
 export function shareOf({ bytes }: MemoryBudget, use: keyof typeof SHARES): number {

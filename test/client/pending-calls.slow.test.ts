@@ -1,0 +1,86 @@
+/** Properties of the rule for pending calls. No seed reaches it, since the simulator has no heap. */
+import * as fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { PendingCalls } from '../../src/client/intake/pending-calls.ts'
+
+const MIB = 1024 * 1024
+
+/**
+ * A heap in which a call that ends leaves garbage. As in V8, a collection comes halfway between what the last one left
+ * and the limit.
+ */
+function modelledHeap(limitBytes, ownBytes) {
+  const heap = { liveBytes: ownBytes, garbageBytes: 0, leftBytes: ownBytes, peakBytes: ownBytes }
+  function read() {
+    const usedBytes = heap.liveBytes + heap.garbageBytes
+    return { usedBytes, totalBytes: usedBytes, limitBytes }
+  }
+  function allocate(bytes) {
+    heap.peakBytes = Math.max(heap.peakBytes, (heap.liveBytes += bytes))
+    if (2 * read().usedBytes > heap.leftBytes + limitBytes)
+      Object.assign(heap, { garbageBytes: 0, leftBytes: heap.liveBytes })
+  }
+  const calls = new PendingCalls({ now: () => 0, heap: read })
+  const open = []
+  /** Returns whether the call has begun. */
+  function begin(estimate, heldBytes) {
+    if (!calls.hasRoom) return false
+    const promise = new Promise(() => {})
+    open.push({ promise, heldBytes, call: calls.add(promise, estimate) })
+    allocate(heldBytes)
+    return true
+  }
+  function end(count) {
+    for (const { call, heldBytes } of open.splice(0, count)) {
+      calls.onSettled(call)
+      heap.liveBytes -= heldBytes
+      heap.garbageBytes += heldBytes
+    }
+  }
+  return { heap, allocate, begin, end }
+}
+
+const heaps = fc.record({
+  limitBytes: fc.integer({ min: 64, max: 512 }).map((mib) => mib * MIB),
+  ownShare: fc.integer({ min: 5, max: 90 }).map((percent) => percent / 100),
+})
+/** Half of the messages are as small as an ID. */
+const estimates = fc.oneof(fc.constant(1040), fc.integer({ min: 1040, max: 100_000 }))
+
+it('Hung calls never exhaust a heap that has room for 40 of them, whatever each holds beyond its message', async () => {
+  const property = fc.property(heaps, estimates, fc.integer({ min: 40, max: 2000 }), (setup, estimate, fitting) => {
+    const { limitBytes, ownShare } = setup
+    const { heap, begin } = modelledHeap(limitBytes, limitBytes * ownShare)
+    while (heap.peakBytes < limitBytes && begin(estimate, (limitBytes * (1 - ownShare)) / fitting));
+    expect(heap.peakBytes).toBeLessThan(limitBytes)
+  })
+  await fc.assert(property)
+})
+
+it('Nor do calls that end more slowly than they begin', async () => {
+  const paces = fc.record({ fitting: fc.integer({ min: 100, max: 1000 }), ending: fc.integer({ min: 1, max: 9 }) })
+  const property = fc.property(heaps, estimates, paces, ({ limitBytes, ownShare }, estimate, { fitting, ending }) => {
+    const { heap, begin, end } = modelledHeap(limitBytes, limitBytes * ownShare)
+    for (let round = 0; round < 1200 && heap.peakBytes < limitBytes; round++, end(ending))
+      for (let call = 0; call < 10; call++) begin(estimate, (limitBytes * (1 - ownShare)) / fitting)
+    expect(heap.peakBytes).toBeLessThan(limitBytes)
+  })
+  await fc.assert(property, { numRuns: 40 })
+})
+
+it("A batch that needs under half of the free heap fills, whenever the service's own data has loaded", async () => {
+  const batches = fc.record({ size: fc.integer({ min: 2, max: 2000 }), loadsAt: fc.nat(), percent: fc.nat(45) })
+  const property = fc.property(heaps, estimates, batches, ({ limitBytes, ownShare }, estimate, batch) => {
+    const { allocate, begin } = modelledHeap(limitBytes, 0)
+    const batchBytes = Math.min(120 * MIB, (limitBytes * (1 - ownShare) * batch.percent) / 100)
+    // The limit of 128 MiB goes by all growth, once the estimate is above a quarter of it.
+    const size = Math.min(batch.size, Math.floor((32 * MIB) / estimate))
+    let begun = 0
+    for (let index = 0; index < size; index++) {
+      if (index === batch.loadsAt % size) allocate(limitBytes * ownShare)
+      if (begin(estimate, batchBytes / size)) begun++
+    }
+    expect(begun).toBe(size)
+  })
+  await fc.assert(property)
+})
