@@ -1,11 +1,10 @@
 /** Node's documented algorithms for finding a module. Its own resolver for `import` needs a flag, and both see only real files. */
 import { isBuiltin } from 'node:module'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { loaderError } from './errors.ts'
 import { exists, isFile } from './file-view.ts'
 import { ancestors, type Package, packageAt, packageScope } from './packages.ts'
-import { isPathSpecifier } from './typescript-paths.ts'
 
 type Kind = 'import' | 'require'
 
@@ -23,6 +22,10 @@ export interface Search {
 }
 
 export const USUAL_SEARCH: Search = { extensions: ['.js', '.json', '.node'] }
+
+export function isPathSpecifier(specifier: string): boolean {
+  return isAbsolute(specifier) || /^\.\.?(?:\/|$)/.test(specifier)
+}
 
 export function foldersOf({ folders }: Search, parent: string): readonly string[] {
   return folders ?? [...ancestors(parent)].map((ancestor) => join(ancestor, 'node_modules'))

@@ -4,15 +4,14 @@ import { dirname, join, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { runHandler } from '../../service/owner.ts'
 import type { Layer } from '../fs/layer.ts'
-import { presentProgram } from '../patching.ts'
 import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { exists, isFile, realPath, throughLayer, writtenLayer } from './file-view.ts'
-import { foldersOf, locate, locateRequired, type Search, USUAL_SEARCH } from './locate.ts'
+import { foldersOf, isPathSpecifier, locate, locateRequired, type Search, USUAL_SEARCH } from './locate.ts'
 import {
-  isPathSpecifier,
   isTypeScript,
   resolveFromTypeScript,
+  runsTypeScript,
   sourceFile,
   sourcesOf,
   withUnappliedOptions,
@@ -96,11 +95,6 @@ export function resolveImport(specifier: string, parentUrl: string): string {
 
 function pathOfParent(url: string): string {
   return url.startsWith('file:') ? fileURLToPath(url) : ''
-}
-
-/** Such a program really runs under tsx or the like, with which its JavaScript packages find the project's sources too. */
-function runsTypeScript(): boolean {
-  return isTypeScript(presentProgram()?.host.control.program?.entry.pathname ?? '')
 }
 
 function findImport(specifier: string, parentUrl: string, findsSources: boolean): string {

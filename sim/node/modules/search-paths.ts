@@ -2,8 +2,8 @@
 import { isBuiltin } from 'node:module'
 import { delimiter, resolve } from 'node:path'
 import { NodeModule } from '../realms.ts'
-import { type Search, USUAL_SEARCH } from './locate.ts'
-import { isPathSpecifier, isTypeScript } from './typescript-paths.ts'
+import { isPathSpecifier, type Search, USUAL_SEARCH } from './locate.ts'
+import { isTypeScript } from './typescript-paths.ts'
 
 /** A module, or the imitation of one that a package passes to `Module._resolveFilename`. */
 interface Parent {

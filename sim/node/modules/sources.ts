@@ -14,8 +14,8 @@ import { loaderError } from './errors.ts'
 import { isWritten, readText, throughLayer, writtenLayer } from './file-view.ts'
 import { packageScope } from './packages.ts'
 import { ThreadStream } from './thread-stream.ts'
-import { isTypeScript } from './typescript-paths.ts'
-import { type Compiled, compileTypeScript, type Format } from './typescript.ts'
+import { isTypeScript, runsTypeScript } from './typescript-paths.ts'
+import { type Compiled, compileAllowedJavaScript, compileTypeScript, type Format } from './typescript.ts'
 import { reportToWatchMode } from './watch-mode.ts'
 
 export type Code =
@@ -36,7 +36,10 @@ const RUNNING_ROLLCALL = new Map<string, object>([
 /** The errors by which V8 rejects module syntax in a CommonJS file. */
 const MODULE_SYNTAX = /import statement|token 'export'|import\.meta|await is only valid/
 
-/** By path. Bound: the files that programs load. */
+/** Who loads a file. `tsc` is a program whose entry is TypeScript, which may have JavaScript sources too. */
+type User = 'test' | 'program' | 'tsc'
+
+/** By path and user. Bound: the files that programs load. */
 const files = new Map<string, { readonly version: string; readonly code: Code }>()
 
 const MAX_WRITTEN_CHARACTERS = 16_000_000
@@ -52,14 +55,16 @@ export function codeOfFile(path: string): Code {
   const layer = writtenLayer()
   if (layer?.hasChanged(path) === true)
     return extname(path) === '.node' ? refuseAddon(path) : throughLayer(layer, () => codeOfWritten(path))
+  const user = !isTypeScript(path) && !isInstalled(path) && runsTypeScript() ? 'tsc' : 'program'
+  const key = user === 'tsc' ? `${path}\0${user}` : path
   return runHandler(() => {
     // Before it is compiled, so that correcting a syntax error also starts a new run.
-    if (!files.has(path)) reportToWatchMode(path)
+    if (!files.has(key)) reportToWatchMode(path)
     const version = versionOf(path)
-    const known = files.get(path)
+    const known = files.get(key)
     if (known?.version === version) return known.code
-    const code = read(path)
-    files.set(path, { version, code })
+    const code = read(path, user)
+    files.set(key, { version, code })
     return code
   })
 }
@@ -68,7 +73,7 @@ export function codeOfFile(path: string): Code {
 export function codeOfTestFile(path: string): Code {
   if (extname(path) === '.node' || rollcallModule(path) !== undefined) return codeOfFile(path)
   reportToWatchMode(path)
-  return runHandler(() => compileFile(path, true))
+  return runHandler(() => compileFile(path, 'test'))
 }
 
 function codeOfWritten(path: string): Code {
@@ -76,7 +81,7 @@ function codeOfWritten(path: string): Code {
   const known = written.codes.get(key)
   if (known !== undefined) return known
   if (written.characters > MAX_WRITTEN_CHARACTERS) Object.assign(written, { codes: new Map(), characters: 0 })
-  const code = read(path)
+  const code = read(path, 'program')
   written.codes.set(key, code)
   written.characters += key.length
   return code
@@ -99,9 +104,13 @@ export function codeOfDataUrl(url: string): Code {
 
 /** A test may rewrite a program between two starts. Installed packages are assumed not to change. */
 function versionOf(path: string): string {
-  if (path.includes(`${sep}node_modules${sep}`)) return 'installed'
+  if (isInstalled(path)) return 'installed'
   const { mtimeMs, size } = statSync(path)
   return `${mtimeMs} ${size}`
+}
+
+function isInstalled(path: string): boolean {
+  return path.includes(`${sep}node_modules${sep}`)
 }
 
 /** Such as `sim/node/index`, if the file is part of a copy of rollcall. */
@@ -111,8 +120,8 @@ function rollcallModule(path: string): string | undefined {
   return /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
 }
 
-function read(path: string): Code {
-  if (extname(path) === '.json') return compileFile(path, false)
+function read(path: string, user: User): Code {
+  if (extname(path) === '.json') return compileFile(path, user)
   if (extname(path) === '.node') return { format: 'shared', exports: requireShared(path) }
   const name = rollcallModule(path)
   // The server of a backend is a program, with its own state in each process.
@@ -121,36 +130,41 @@ function read(path: string): Code {
   const scope = packageScope(path)
   if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js')
     return { format: 'shared', exports: ThreadStream }
-  return compileFile(path, false)
+  return compileFile(path, user)
 }
 
-function compileFile(path: string, isOfTest: boolean): Code {
+function compileFile(path: string, user: User): Code {
   const extension = extname(path)
   if (extension === '.json') return { format: 'json', source: readText(path) }
   let type = packageScope(path)?.type
   // Test runners allow `import.meta` and top-level await in a CommonJS project too.
-  if (isOfTest && isTypeScript(path) && type === 'commonjs') type = undefined
+  if (user === 'test' && isTypeScript(path) && type === 'commonjs') type = undefined
   if (/^\.m[jt]s$/.test(extension)) type = 'module'
   if (/^\.c[jt]s$/.test(extension)) type = 'commonjs'
-  return type === 'module' || type === 'commonjs' ? compileAs(type, path, isOfTest) : detectFormat(path, isOfTest)
+  return type === 'module' || type === 'commonjs' ? compileAs(type, path, user) : detectFormat(path, user)
 }
 
-function compileAs(format: Format, path: string, isOfTest: boolean): Code {
-  const source: Compiled = isTypeScript(path)
-    ? compileTypeScript(path, format)
-    : { text: readText(path), origin: isWritten(path) ? 'memory' : 'file' }
+function compileAs(format: Format, path: string, user: User): Code {
+  const isOfTest = user === 'test'
+  const source = sourceOf(path, format, user)
   return format === 'module'
     ? compileModule({ ...source, isOfTest, filename: pathToFileURL(path).href })
     : compileCommonJs({ ...source, isOfTest, filename: path })
 }
 
+function sourceOf(path: string, format: Format, user: User): Compiled {
+  if (isTypeScript(path)) return compileTypeScript(path, format)
+  const compiled = user === 'tsc' ? compileAllowedJavaScript(path, format) : undefined
+  return compiled ?? { text: readText(path), origin: isWritten(path) ? 'memory' : 'file' }
+}
+
 /** As in Node and tsx, a file of no declared type is CommonJS unless it compiles only as an ES module. */
-function detectFormat(path: string, isOfTest: boolean): Code {
+function detectFormat(path: string, user: User): Code {
   try {
-    return compileAs('commonjs', path, isOfTest)
+    return compileAs('commonjs', path, user)
   } catch (commonJsError) {
     try {
-      return compileAs('module', path, isOfTest)
+      return compileAs('module', path, user)
     } catch (moduleError) {
       throw MODULE_SYNTAX.test(String(commonJsError)) ? moduleError : commonJsError
     }

@@ -1,9 +1,9 @@
 /** Strips types with Node itself, which reads no `tsconfig.json`, and finds where that differs from what the file's project asks. */
 import { withoutWarnings } from '../../service/main-process.ts'
 import { NodeModule } from '../realms.ts'
-import { definesClassFields, type Unit } from './compilers.ts'
 import { type Source, withoutHashbang } from './scripts.ts'
 import { END, endsOperand, type Token, tokenize } from './tokens.ts'
+import { definesClassFields, type Unit } from './unit.ts'
 
 export interface NeedsCompiler {
   /** What Node cannot do, with the name of the option. */
@@ -23,13 +23,13 @@ export function stripTypes({ path, text, format, project }: Unit): Omit<Source, 
     return { obstacle: message }
   }
   const tokens = tokenize(withoutHashbang(stripped))
-  if (format === 'commonjs' && tokens.some((_, index) => startsDeclaration(tokens, index))) {
+  if (format === 'commonjs' && hasModuleSyntax(tokens)) {
     return {
       obstacle: 'an export or import statement in CommonJS needs a compiler for the option module',
       isModule: true,
     }
   }
-  if (tokens.some((token) => token.text === '@')) {
+  if (hasDecorators(tokens)) {
     const options = ['experimentalDecorators', 'emitDecoratorMetadata'].filter((name) => project?.[name] === true)
     return { obstacle: `${['decorators', ...options].join(' and ')} need a compiler` }
   }
@@ -45,6 +45,14 @@ export function stripTypes({ path, text, format, project }: Unit): Omit<Source, 
     origin: 'file',
     isStrict: (project['alwaysStrict'] ?? project['strict']) === true,
   }
+}
+
+export function hasModuleSyntax(tokens: readonly Token[]): boolean {
+  return tokens.some((_, index) => startsDeclaration(tokens, index))
+}
+
+export function hasDecorators(tokens: readonly Token[]): boolean {
+  return tokens.some((token) => token.text === '@')
 }
 
 function startsDeclaration(tokens: readonly Token[], index: number): boolean {

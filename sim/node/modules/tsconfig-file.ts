@@ -9,6 +9,7 @@ import { ancestors, packageAt } from './packages.ts'
 
 export interface CompilerOptions {
   readonly [name: string]: unknown
+  readonly target?: string
   /** Absolute, once the bases are merged. */
   readonly baseUrl?: string
   readonly paths?: Readonly<Record<string, readonly string[]>>

@@ -1,7 +1,10 @@
 /** The specifiers that TypeScript accepts beyond Node's: `./a.js` for `a.ts`, no extension, a directory, `paths` and `baseUrl`. */
 import { isBuiltin } from 'node:module'
-import { dirname, extname, isAbsolute, join, resolve, sep } from 'node:path'
+import { dirname, extname, join, resolve, sep } from 'node:path'
+import { presentProgram } from '../patching.ts'
 import { isFile, realPath } from './file-view.ts'
+import { isPathSpecifier, locateRequired, USUAL_SEARCH } from './locate.ts'
+import { packageScope } from './packages.ts'
 import { compilerOptionsFor } from './tsconfig.ts'
 
 const SOURCE_EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
@@ -11,14 +14,17 @@ const SOURCE_EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
   '.cjs': ['.cts'],
 }
 const IMPLICIT_EXTENSIONS = ['.ts', '.tsx', '.js', '.json']
+const DECLARATIONS = /\.d(?:\.[^./\\]+)?\.[cm]?ts$/
+const INSTALLED = `${sep}node_modules${sep}`
 const NOT_FOUND = /MODULE_NOT_FOUND|PATH_NOT_EXPORTED|IMPORT_NOT_DEFINED/
 
 export function isTypeScript(path: string): boolean {
   return /\.(?:[cm]?ts|tsx)$/.test(path)
 }
 
-export function isPathSpecifier(specifier: string): boolean {
-  return isAbsolute(specifier) || /^\.\.?(?:\/|$)/.test(specifier)
+/** Such a program really runs after a build, or under tsx or the like, with which its JavaScript finds the project's sources too. */
+export function runsTypeScript(): boolean {
+  return isTypeScript(presentProgram()?.host.control.program?.entry.pathname ?? '')
 }
 
 /** The TypeScript files that would be compiled to `path`. */
@@ -30,11 +36,42 @@ export function sourcesOf(path: string): string[] {
 /** Returns a real path, or undefined if Node's rules apply. */
 export function resolveFromTypeScript(specifier: string, parentPath: string): string | undefined {
   if (!isTypeScript(parentPath) || isBuiltin(specifier)) return undefined
-  const base = dirname(parentPath)
-  const targets = isPathSpecifier(specifier)
-    ? [resolve(base, specifier) + (/(?:^|\/)\.{0,2}$/.test(specifier) ? sep : '')]
-    : aliases(specifier, parentPath)
-  return targets.map(sourceFile).find((found) => found !== undefined)
+  if (!isPathSpecifier(specifier)) return resolveAlias(specifier, parentPath)
+  return sourceFile(resolve(dirname(parentPath), specifier) + (/(?:^|\/)\.{0,2}$/.test(specifier) ? sep : ''))
+}
+
+/**
+ * `tsc` uses aliases only to find types, so its output loads the package. Other tools follow them to the project's own sources: its
+ * TypeScript, and any file that an entry of `paths` names. What else an alias finds counts only if Node finds nothing.
+ */
+function resolveAlias(specifier: string, parentPath: string): string | undefined {
+  const { targets, isCatchAll } = aliasOf(specifier, parentPath)
+  for (const target of targets) {
+    const found = sourceFile(target)
+    if (found === undefined || DECLARATIONS.test(found) || found.includes(INSTALLED)) continue
+    const isOwn =
+      !target.includes(INSTALLED) && (!isCatchAll || (isTypeScript(found) && !lacksExtension(specifier, parentPath)))
+    return isOwn || !isFoundByNode(specifier, parentPath) ? found : undefined
+  }
+  return undefined
+}
+
+/** In an ES module under Node's resolution, `tsc` adds no extension. So `redis` is the package there, also beside `redis.ts`. */
+function lacksExtension(specifier: string, parentPath: string): boolean {
+  const isModule =
+    parentPath.endsWith('.mts') || (!parentPath.endsWith('.cts') && packageScope(parentPath)?.type === 'module')
+  return (
+    isModule && sourcesOf(specifier).length === 0 && /^node/i.test(String(compilerOptionsFor(parentPath)?.['module']))
+  )
+}
+
+function isFoundByNode(specifier: string, parentPath: string): boolean {
+  try {
+    return locateRequired(specifier, parentPath, USUAL_SEARCH) !== undefined
+  } catch (error) {
+    // The package may export it only to `import`.
+    return (error as NodeJS.ErrnoException).code === 'ERR_PACKAGE_PATH_NOT_EXPORTED'
+  }
 }
 
 /** The real path of the file that TypeScript means by `path`. A source wins over its output, which may be stale. */
@@ -68,18 +105,24 @@ export function withUnappliedOptions<Failure>(error: Failure, specifier: string,
   return error
 }
 
+interface Alias {
+  readonly targets: readonly string[]
+  /** Whether it applies to every name, as `baseUrl` and the pattern `*` do. */
+  readonly isCatchAll: boolean
+}
+
 /** An exact entry of `paths` wins, and then the longest prefix. */
-function aliases(specifier: string, parentPath: string): string[] {
+function aliasOf(specifier: string, parentPath: string): Alias {
   const { paths = {}, baseUrl, pathsBasePath = '' } = compilerOptionsFor(parentPath) ?? {}
   const inBase = (target: string): string => resolve(baseUrl ?? pathsBasePath, target)
-  if (Object.hasOwn(paths, specifier)) return paths[specifier]?.map(inBase) ?? []
+  if (Object.hasOwn(paths, specifier)) return { targets: paths[specifier]?.map(inBase) ?? [], isCatchAll: false }
   for (const [pattern, targets] of Object.entries(paths).sort(
     ([one], [other]) => other.indexOf('*') - one.indexOf('*'),
   )) {
     const [prefix = '', suffix] = pattern.split('*')
     if (suffix === undefined || !specifier.startsWith(prefix) || !specifier.endsWith(suffix)) continue
     const wildcard = specifier.slice(prefix.length, specifier.length - suffix.length)
-    return targets.map((target) => inBase(target.split('*').join(wildcard)))
+    return { targets: targets.map((target) => inBase(target.split('*').join(wildcard))), isCatchAll: pattern === '*' }
   }
-  return baseUrl === undefined ? [] : [inBase(specifier)]
+  return { targets: baseUrl === undefined ? [] : [inBase(specifier)], isCatchAll: true }
 }

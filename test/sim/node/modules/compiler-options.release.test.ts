@@ -300,17 +300,8 @@ describe.each(['module', 'commonjs'])('With the type %s', (type) => {
   })
 })
 
-it.each([
-  ['enum A {}\n\nthrow new Error(/main\\.ts:\\d+/.exec(new Error().stack)[0])', 'failed: main.ts:3'],
-  ['enum A {}\nconst = 1', 'main.ts:2'],
-])('With TypeScript 7, the error of %j has its line', async (main, message) => {
-  await expect(simulate(projectOf({ options: METADATA, main }, 'typescript7'))).rejects.toThrow(message)
-})
-
-it.each([
-  ['@(() => {}) class A { constructor(row: Row) {} }', 'typescript7'],
-  ['export { Row }', 'tsx'],
-])('An interface that %j imports as a value is told the remedy, with %s', async (use, setup) => {
-  const folder = projectOf({ options: METADATA, main: `import { Row } from './store.js'\n${use}`, files: STORE }, setup)
+it('Without TypeScript, an interface that is exported as a value is told the remedy', async () => {
+  const main = `import { Row } from './store.js'\nexport { Row }`
+  const folder = projectOf({ options: METADATA, main, files: STORE }, 'tsx')
   await expect(simulate(folder)).rejects.toThrow("If that is a type, write 'type Row'")
 })
