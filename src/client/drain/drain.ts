@@ -8,13 +8,14 @@
  * |-------------|-----------|------------------------------------------------------------------------------|
  * | `fencing`   | `leaving` | each peer's fence, and the work that came before it                          |
  * | `finishing` | `leaving` | this member's calls and messages to itself                                   |
- * | `closing`   | `leaving` | the handlers that have begun meanwhile, and their calls                      |
+ * | `closing`   | `leaving` | each peer's last fence, the handlers that have begun, and their calls        |
  * | `departing` | `leave`   | the runtime's flush and announcement, and the handlers that have begun since |
  *
  * A member without handlers or open work begins at `departing`.
  *
  * Late messages reach their handlers while the drain has other work, so that a cache stays fresh for that work. `closing`
- * is the cutoff, after which none begins: it could no longer call or publish, and more may follow without end.
+ * is the cutoff, after which none begins: it could no longer call or publish, and more may follow without end. A
+ * `send()` must not be dropped, so the peers are told at the cutoff that it is refused from now on.
  */
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Command, LeaveCommand } from '../../runtime/port.ts'
@@ -52,6 +53,10 @@ export interface LeaveHost {
   readonly hasHandler: boolean
   /** Whether a handler must learn of `leaving` while it can still act, even without peers. */
   readonly watchesSelf: boolean
+  /** Whether anything reads what `send()` carries. */
+  readsSends(): boolean
+  /** Makes their `send()` to this member return false. Each answers with its last fence. */
+  refuseSends(names: readonly string[]): void
   post(command: Command): void
   onDrain(): void
   onDepart(): void
@@ -104,9 +109,22 @@ export class Drain {
 
   /** For a message from that member that arrives now. */
   ticketOfMessage(from: string): Ticket {
-    if (this.#phase === 'running') return this.ticket('message')
+    if (!this.hasBegun) return this.ticket('message')
     if (from === this.#context.view.self.name) return this.ticket('own-message')
-    return this.ticket(this.#fences.has(from) ? 'fenced-message' : 'message')
+    return this.ticket(this.#fences.hasFirst(from) ? 'fenced-message' : 'message')
+  }
+
+  /** The same for a peer's `send()`. It is late only from a peer that has not heeded the refusal in time. */
+  ticketOfSend(from: string): Ticket {
+    const ticket = this.ticketOfMessage(from)
+    return this.isLate(ticket) && (this.isBeforeCutoff || this.#fences.lacksLast(from))
+      ? this.ticket('fenced-send')
+      : ticket
+  }
+
+  /** Afterwards this member's `send()` to itself returns false. */
+  get isBeforeCutoff(): boolean {
+    return !this.#hasFenced || this.#phase === 'finishing'
   }
 
   /** For a method's call that this member makes now. */
@@ -124,28 +142,34 @@ export class Drain {
     return ticket === STAGE.late
   }
 
+  /** Whether the sender of a message with that ticket knew of the leave. */
+  isFenced(ticket: Ticket): boolean {
+    return ticket >= STAGE.begun
+  }
+
   /** Whether a late call that takes so long may begin. The first to find no other work passes the cutoff for all. */
   admitLate(durationMs: number = -Infinity): boolean {
     this.#passCutoff()
-    return this.#isBeforeCutoff && durationMs <= this.#workLeftMs
+    return this.isBeforeCutoff && durationMs <= this.#workLeftMs
   }
 
   // For the intake.
 
   /** A message of that peer has arrived, or has reached its handler. */
   onProgress(name: string): void {
-    this.#fences.onProgress(name)
+    if (this.hasBegun) this.#fences.onProgress(name)
   }
 
-  onFence(name: string): void {
-    this.#fences.onFence(name)
+  onFence(name: string, isLast: boolean): void {
+    this.#fences.onFence(name, isLast)
     this.#work.changed()
   }
 
   /** `isRevealed`: the service now lists that peer. */
   onPeer({ type, claim }: PeerEvent, isRevealed: boolean): void {
     if (type === 'leave') this.#fences.forget(claim.name)
-    else if (isRevealed && this.#phase === 'fencing') this.#fences.await([claim.name])
+    else if (isRevealed && this.#phase === 'fencing') this.#fences.awaitFirst([claim.name])
+    else if (isRevealed && this.#phase === 'closing') this.#refuseSends([claim.name])
     this.#work.changed()
   }
 
@@ -187,7 +211,7 @@ export class Drain {
 
   /** After the cluster's end, it only sets the deadline. */
   begin(host: LeaveHost): void {
-    const { surroundings, view } = this.#context
+    const { surroundings } = this.#context
     const { timeoutMs = LEAVE_MS } = host
     this.#host = host
     this.#deadline = surroundings.now() + timeoutMs
@@ -195,7 +219,7 @@ export class Drain {
     if (this.#isOver) return
     if (this.#needsDrain(host)) {
       this.#phase = 'fencing'
-      this.#fences.await(view.currentPeers().keys())
+      this.#fences.awaitFirst(this.#peers)
       host.onDrain()
       // The runtime keeps the deadline too, since a handler may block this thread.
       host.post({ type: 'drain', forMs: this.#workLeftMs, leave: leaveCommand(host, this.#departureMs) })
@@ -254,10 +278,6 @@ export class Drain {
     return this.#phase !== 'running' && this.#phase !== 'fencing'
   }
 
-  get #isBeforeCutoff(): boolean {
-    return !this.#hasFenced || this.#phase === 'finishing'
-  }
-
   /** The time that handlers still have. */
   get #workLeftMs(): number {
     return this.leftMs - this.#departureMs
@@ -271,6 +291,10 @@ export class Drain {
     return !this.#isWorkOverdue && this.hasWork
   }
 
+  get #peers(): readonly string[] {
+    return [...this.#context.view.currentPeers().keys()]
+  }
+
   get #awaitsFences(): boolean {
     return this.#context.surroundings.now() < this.#fences.awaitedUntil
   }
@@ -279,15 +303,22 @@ export class Drain {
   #needsDrain({ member, timeoutMs, hasHandler, watchesSelf }: LeaveHost): boolean {
     if (member === 'other' || timeoutMs === 0) return false
     if (this.#hasWorkInTime) return true
-    const mayGetWork = hasHandler && this.#context.view.currentPeers().size > 0
+    const mayGetWork = hasHandler && this.#peers.length > 0
     return member === 'running' && (watchesSelf || mayGetWork || this.#work.awaits(STAGE.own))
   }
 
   /** Passes it unless the drain would go on without late messages. */
   #passCutoff(): void {
-    if (!this.hasBegun || !this.#isBeforeCutoff || this.#awaitsFences || this.#work.awaits(STAGE.own)) return
+    if (!this.hasBegun || !this.isBeforeCutoff || this.#awaitsFences || this.#work.awaits(STAGE.own)) return
     this.#phase = 'closing'
     this.#fences.giveUp()
+    this.#refuseSends(this.#peers)
+  }
+
+  #refuseSends(names: readonly string[]): void {
+    if (this.#host?.readsSends() !== true) return
+    this.#fences.awaitLast(names)
+    this.#host.refuseSends(names)
   }
 
   /** New work counts at once. Its end counts in a later turn, so that what a handler's end sets off comes first. */
@@ -308,7 +339,7 @@ export class Drain {
       this.#fences.giveUp()
     }
     this.#passCutoff()
-    if (this.#phase === 'closing' && !this.#work.awaits(STAGE.begun)) inStartContext(surroundings, () => this.depart())
+    if (this.#phase === 'closing' && !this.#awaitsFences && !this.#work.awaits(STAGE.begun)) inStartContext(surroundings, () => this.depart())
     if (this.#phase === 'departing') this.#reportWork()
     if (this.#isOver || (this.#phase === 'departing' && !this.#isWorking) || this.#check !== undefined) return
     const dueMs = [RECHECK_MS, this.#fences.awaitedUntil - surroundings.now(), this.#workLeftMs].filter((ms) => ms > 0)

@@ -1,6 +1,8 @@
 /**
- * The fences that a leaving member awaits. Each peer sends one once its service knows of the leave, behind all that it
- * has sent before. So a call in transit gets its reply, and a stream of later ones cannot hold the leave open.
+ * The fences that a leaving member awaits. A peer sends each one behind all that it has sent before.
+ *
+ * The first says that its service knows of the leave. So a call in transit gets its reply, and a stream of later ones
+ * cannot hold the leave open. The last says that its `send()` to this member returns false from now on.
  */
 import type { Surroundings } from '../../surroundings.ts'
 
@@ -9,9 +11,14 @@ const PATIENCE_MS = 1000
 
 export class Fences {
   readonly #clock: Pick<Surroundings, 'now'>
-  /** Names. Bound: the members, for both. */
+  /** Names. Bound: the members, for all four. */
   readonly #awaited = new Set<string>()
+  /** Their first fence has arrived. */
   readonly #fenced = new Set<string>()
+  /** They were awaited without result, and have sent nothing since. So they do not cost that time again. */
+  readonly #silent = new Set<string>()
+  /** They have been asked for the last fence, and it has not arrived. */
+  readonly #sending = new Set<string>()
   #heardAt = 0
 
   constructor(clock: Pick<Surroundings, 'now'>) {
@@ -23,30 +30,43 @@ export class Fences {
     return this.#awaited.size === 0 ? -Infinity : this.#heardAt + PATIENCE_MS
   }
 
-  has(name: string): boolean {
+  hasFirst(name: string): boolean {
     return this.#fenced.has(name)
   }
 
-  await(names: Iterable<string>): void {
+  lacksLast(name: string): boolean {
+    return this.#sending.has(name)
+  }
+
+  awaitFirst(names: readonly string[]): void {
     this.#heardAt = this.#clock.now()
     for (const name of names) this.#awaited.add(name)
   }
 
+  awaitLast(names: readonly string[]): void {
+    for (const name of names) this.#sending.add(name)
+    this.awaitFirst(names.filter((name) => !this.#silent.has(name)))
+  }
+
   giveUp(): void {
+    for (const name of this.#awaited) this.#silent.add(name)
     this.#awaited.clear()
+    this.#sending.clear()
   }
 
   /** The fence of a peer with a backlog comes behind all of that. */
   onProgress(name: string): void {
-    if (this.#awaited.size > 0 && this.#awaited.has(name)) this.#heardAt = this.#clock.now()
+    if (this.#silent.delete(name) && this.#sending.has(name)) this.#awaited.add(name)
+    if (this.#awaited.has(name)) this.#heardAt = this.#clock.now()
   }
 
-  onFence(name: string): void {
-    if (this.#awaited.delete(name)) this.#fenced.add(name)
+  onFence(name: string, isLast: boolean): void {
+    if (isLast) this.forget(name)
+    else if (!this.#sending.has(name) && this.#awaited.delete(name)) this.#fenced.add(name)
+    else this.onProgress(name)
   }
 
   forget(name: string): void {
-    this.#awaited.delete(name)
-    this.#fenced.delete(name)
+    for (const names of [this.#awaited, this.#fenced, this.#silent, this.#sending]) names.delete(name)
   }
 }

@@ -1,21 +1,12 @@
 /**
- * What a leave knows of one subscriber or `message` handler: its calls, its backlog and its late messages. Those wait
- * apart, behind the handler's accepted work. A leaving member does not slow its senders down for them.
+ * What a leave knows of one subscriber or `message` handler: its calls, its backlog and its late broadcasts and topic
+ * messages. Those wait apart, behind the handler's accepted work. A leaving member does not slow its senders down for them.
  */
 import type { Delivery, Gap, Mailbox } from '../intake/mailbox.ts'
 import type { Drain } from './drain.ts'
 import { STAGE } from './stages.ts'
 import type { Ticket } from './tickets.ts'
 import type { Entry, HandlerCall } from './work.ts'
-
-/**
- * What a late message waits for, while its handler has accepted work. That also holds for the late ones before it.
- *
- * - `accepted`: all of that work.
- * - `late`: only the handler's other late calls. So quick ones pass, and slow ones do not pile up.
- * - `nothing`: the accepted work may be waiting for it.
- */
-export type LateWait = 'accepted' | 'late' | 'nothing'
 
 /** The queue of that handler. */
 export interface Handler<Item extends Delivery> {
@@ -38,11 +29,8 @@ export class HandlerWork<Item extends Delivery> implements Entry {
   readonly #handler: Handler<Item>
   /** Created at its first message. */
   #late: Mailbox<Item> | undefined
-  /** How many of the first late messages wait for nothing, and how many at most for late calls. */
-  #urgent = 0
-  #serial = 0
   /** The pending calls. Those that have called leave() may be waiting for it. */
-  readonly #calls = { accepted: 0, late: 0, leaving: 0 }
+  readonly #calls = { accepted: 0, leaving: 0 }
 
   constructor(drain: Drain, handler: Handler<Item>) {
     this.#drain = drain
@@ -56,19 +44,16 @@ export class HandlerWork<Item extends Delivery> implements Entry {
 
   /** Whether a late message may have its turn, once the backlog is empty. */
   get hasLate(): boolean {
-    if (this.#late?.isEmpty !== false) return false
-    return this.#calls.accepted === 0 || this.#urgent > 0 || (this.#serial > 0 && this.#calls.late === 0)
+    return this.#late?.isEmpty === false && this.#calls.accepted === 0
   }
 
   /** Takes the message if it is late, and returns whether it has. */
-  defer(item: Item, wait: LateWait, mayBurst: boolean): boolean {
-    if (item.ticket !== STAGE.late) return false
+  defer(item: Item, mayBurst: boolean): boolean {
+    if (item.ticket !== STAGE.late || this.#handler.isRequest(item)) return false
     const late = (this.#late ??= this.#handler.newMailbox())
     const outcome = late.add(item, mayBurst)
     if (outcome === 'queued') this.onQueued()
     if (outcome === 'overflow') this.#handler.dropLate(item)
-    if (wait === 'nothing') this.#urgent = late.size
-    if (wait === 'late') this.#serial = late.size
     return true
   }
 
@@ -76,11 +61,8 @@ export class HandlerWork<Item extends Delivery> implements Entry {
   nextLate(durationMs: number): void {
     const handler = this.#handler
     const entry = this.#late?.shift() as Item | Gap
-    const isUrgent = this.#urgent > 0
-    if (isUrgent) this.#urgent--
-    if (this.#serial > 0) this.#serial--
-    if (!('payload' in entry) || handler.isRequest(entry)) handler.take(entry)
-    else if (this.#drain.admitLate(isUrgent ? 0 : durationMs)) handler.take(entry, STAGE.begun)
+    if (!('payload' in entry)) handler.take(entry)
+    else if (this.#drain.admitLate(durationMs)) handler.take(entry, STAGE.begun)
     else handler.dropLate(entry)
     this.onTaken()
   }
@@ -101,8 +83,8 @@ export class HandlerWork<Item extends Delivery> implements Entry {
 
   /** A call has become pending, or has settled. */
   count({ ticket, hasCalledLeave }: HandlerCall, sign: 1 | -1): void {
-    const isAccepted = ticket === STAGE.accepted || ticket === STAGE.own
-    this.#calls[hasCalledLeave ? 'leaving' : isAccepted ? 'accepted' : 'late'] += sign
+    if (hasCalledLeave) this.#calls.leaving += sign
+    else if (ticket === STAGE.accepted || ticket === STAGE.own) this.#calls.accepted += sign
   }
 
   /** Drops the late messages. The backlog must be empty. */

@@ -45,6 +45,10 @@ export type WorkKind =
   | 'fenced-message'
   /** From this member itself. */
   | 'own-message'
+  /** A `send()` behind its sender's first fence. It has returned true, so it is never late. */
+  | 'fenced-send'
+  /** A `send()` of this member to itself. After the cutoff it returns false. */
+  | 'own-send'
   /** No fence stops it. */
   | 'broadcast'
   /** The handler of an event, which is never dropped. */
@@ -65,6 +69,8 @@ const STAGES: Readonly<Record<WorkKind, readonly [Stage, Stage, Stage, Stage]>> 
   message:          [accepted, accepted, late,     late],
   'fenced-message': [accepted, late,     late,     late],
   'own-message':    [accepted, own,      late,     late],
+  'fenced-send':    [accepted, begun,    begun,    begun],
+  'own-send':       [accepted, own,      begun,    late],
   broadcast:        [accepted, late,     late,     late],
   event:            [accepted, begun,    begun,    late],
   job:              [accepted, accepted, accepted, accepted],

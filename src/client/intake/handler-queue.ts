@@ -7,7 +7,7 @@
 import { STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
 import type { Drain } from '../drain/drain.ts'
-import { HandlerWork, type LateWait } from '../drain/handler-work.ts'
+import { HandlerWork } from '../drain/handler-work.ts'
 import type { Ticket } from '../drain/tickets.ts'
 import type { HandlerCall } from '../drain/work.ts'
 import type { Memory } from '../memory.ts'
@@ -94,8 +94,8 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   }
 
   /** Needs a turn of the inbox. */
-  receive(item: Item, wait: LateWait = 'accepted'): void {
-    if (!this.#work.defer(item, wait, this.#mayBurst)) {
+  receive(item: Item): void {
+    if (!this.#work.defer(item, this.#mayBurst)) {
       if (!this.hasBacklog && this.#hasRoom) return this.begin(item, item.ticket)
       this.#enqueue(item)
     }
@@ -106,7 +106,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   /** The handler runs in a microtask at the earliest. */
   receiveLater(item: Item): void {
-    if (!this.#work.defer(item, 'accepted', this.#mayBurst)) this.#enqueue(item)
+    if (!this.#work.defer(item, this.#mayBurst)) this.#enqueue(item)
     this.#context.surroundings.handedOver()
     void Promise.resolve().then(this.#feedInContext)
   }

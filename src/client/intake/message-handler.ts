@@ -16,24 +16,12 @@ const REFUSALS: Readonly<Record<DropCause, string>> = {
 
 export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
   readonly #call: Isolated<unknown[]>
-  /** How many messages this member had sent when the handler was last idle. */
-  #sentWhenIdle = 0
 
   constructor(call: Isolated<unknown[]>, context: QueueContext<M>, signal: HoldsContext['signal']) {
     // The hold never expires: a refused send() stops nobody else, and an accepted one would be lost.
     const holds = new SenderHolds({ surroundings: context.surroundings, signal, onExpired: undefined })
     super(context, { name: 'a "message" handler', concurrency: Infinity, overheadBytes: MESSAGE_BYTES, holds })
     this.#call = call
-  }
-
-  /**
-   * Needs a turn of the inbox. `sent` counts this member's own messages. If it has sent one since the running calls
-   * began, a late `send()` may be the answer that they wait for.
-   */
-  add(arrival: Arrival<M>, sent: number): void {
-    if (this.isIdle) this.#sentWhenIdle = sent
-    if (arrival.how === 'broadcast') this.receive(arrival)
-    else this.receive(arrival, arrival.how === 'ask' || sent > this.#sentWhenIdle ? 'nothing' : 'late')
   }
 
   protected begin(arrival: Arrival<M>, ticket: Ticket): void {

@@ -46,7 +46,7 @@ export class LocalSends<M> {
     const end = (): void => {
       if (this.#take(id) !== undefined) losses.onUnhandled(name, 'closed')
     }
-    const send: LocalSend = { ticket: drain.ticketOfMessage(name), data, end }
+    const send: LocalSend = { ticket: drain.ticket('own-send'), data, end }
     this.#charge(data, 1)
     this.#waiting.set(id, send)
     this.#turns.add(id)

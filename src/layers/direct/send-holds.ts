@@ -1,5 +1,6 @@
 /**
  * Tells the members that `send()` to this one to stop while a `message` handler is behind, and to go on afterwards.
+ * `refuse` stops them for good, at the end of a drain.
  *
  * The notices have a channel of their own, because the client accounts for every byte of the messaging channel.
  */
@@ -9,7 +10,7 @@ import type { Streams } from '../streams/layer.ts'
 import type { DirectEvent } from './commands.ts'
 
 /** A type's index is its number on the wire. */
-const TYPES = ['hold', 'release'] as const
+const TYPES = ['hold', 'release', undefined, undefined, 'refuse'] as const
 
 export class SendHolds implements ChannelHandlers {
   readonly #channel: Channel
@@ -22,7 +23,7 @@ export class SendHolds implements ChannelHandlers {
     this.#onWritten = onWritten
   }
 
-  write(type: (typeof TYPES)[number], names: readonly string[], now: Instant): void {
+  write(type: NonNullable<(typeof TYPES)[number]>, names: readonly string[], now: Instant): void {
     const frame = Uint8Array.of(TYPES.indexOf(type))
     for (const name of names) if (this.#channel.write(name, frame, now)) this.#onWritten(name)
   }

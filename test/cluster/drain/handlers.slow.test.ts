@@ -160,16 +160,17 @@ describe.each(SAMPLED_SETUPS)('Late messages ($members members, thread: $thread)
       expect(calls).toEqual({ begun: 20, done: 20 })
     })
 
+    // A send() is never late.
+    if (kind.endsWith('send()')) return
+
     it('do not begin behind slow accepted calls, which would leave them no time', async () => {
       const { sim, worker, stop, calls, feed, warnings } = await startFed(5000, 1000)
       feed(8)
       await sim.run(500)
-      // One comes at each second. The first send() begins beside the accepted call, which may be waiting for it.
-      const [begun, unhandled] = { 'a handler of send()': [2, 5], 'a loop over send()': [1, 5] }[kind] ?? [1, 0]
-      expect(await stop()).toBeLessThan(4000 + 1000 * begun)
-      expect(calls).toEqual({ begun, done: begun })
-      expect(worker.stats().messaging.unhandled).toBe(unhandled)
-      expect(warnings.map(({ code }) => code)).toEqual(unhandled > 0 ? ['ROLLCALL_OVERFLOW'] : [])
+      expect(await stop()).toBeLessThan(5000)
+      expect(calls).toEqual({ begun: 1, done: 1 })
+      expect(worker.stats().messaging.unhandled).toBe(0)
+      expect(warnings).toEqual([])
     })
 
     it('that have begun delay the announcement, and so can still call', async () => {
@@ -205,7 +206,7 @@ describe.each(SAMPLED_SETUPS)('Late messages ($members members, thread: $thread)
     for (const index of range(100)) sim.at(sim.now + 500 + 20 * index, () => caller.send(names[1], 5))
     caller.send(names[1], 3000)
     await sim.run(100)
-    await stop()
+    expect(await stop()).toBeLessThan(3100)
     expect([saved, worker.stats().messaging.unhandled]).toEqual([101, 0])
   })
 

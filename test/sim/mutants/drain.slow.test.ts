@@ -21,7 +21,7 @@ it('delivery catches a leaver that does not wait for the calls in transit', asyn
   })
 })
 
-it('A drain among 50 members keeps to the budgets, with at most eight packets for each peer', async () => {
+it('A drain among 50 members keeps to the budgets, with at most ten packets for each peer', async () => {
   const { sim, names, members } = await startMembers({ members: 50 })
   const [leaver] = names
   members[0].on('message', () => {})
@@ -30,5 +30,5 @@ it('A drain among 50 members keeps to the budgets, with at most eight packets fo
   sim.leave(leaver)
   await sim.runUntil(() => !sim.process(leaver).running)
   expect(members[0].self.leaving).toBe(true)
-  expect(packets / 49).toBeLessThan(8)
+  expect(packets / 49).toBeLessThan(10)
 })
