@@ -4,8 +4,8 @@ import { Simulation } from '../../sim/index.ts'
 import { oldestOf } from '../../src/index.ts'
 import { ordinaryMetadata, ordinaryOptions, podName, podNames } from '../ordinary.ts'
 
-/** A drain without open work waits at most a second for the peers. */
-const DRAIN_MS = 1100
+/** A drain without open work waits at most a second for each of a peer's two fences. */
+const DRAIN_MS = 2100
 
 const EVENTS = ['join', 'leave', 'update', 'suspect', 'recover']
 

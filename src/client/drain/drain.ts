@@ -17,24 +17,23 @@
  * is the cutoff, after which none begins: it could no longer call or publish, and more may follow without end. A
  * `send()` must not be dropped, so the peers are told at the cutoff that it is refused from now on.
  */
+import { RollcallError } from '../../errors.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Command, LeaveCommand } from '../../runtime/port.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
 import type { View } from '../view.ts'
 import type { Warn } from '../warn.ts'
+import { Deadline, DEPARTURE_MS } from './deadline.ts'
 import { Fences } from './fences.ts'
-import { type DrainPhase, STAGE, stageOf, type WorkKind } from './stages.ts'
+import { AWAITED, type DrainPhase, STAGE, stageOf, type WorkKind } from './stages.ts'
 import type { Ticket } from './tickets.ts'
-import { Registry, type Work } from './work.ts'
+import { ANY_HANDLER, Registry, type Work } from './work.ts'
 
-/** For the flush and the announcement: several round trips, and about as long as a shutdown can be expected to wait. */
-const DEPARTURE_MS = 1000
-/** It fits into the ten seconds that Docker allows by default. */
-const LEAVE_MS = 8000
 /** No event says that a lease's job is no longer awaited. */
 const RECHECK_MS = 1000
-/** Node's timers can fire this much before their time. */
-const EARLY_MS = 1
+
+const DROPPED = 'has dropped accepted messages that never reached their handler'
+const NO_AWAIT = '; a handler must not await leave()'
 
 interface DrainContext {
   readonly view: Pick<View<unknown>, 'self' | 'currentPeers'>
@@ -71,11 +70,10 @@ export class Drain {
   /** Bound: the service's own calls. */
   readonly #listeners = new Set<() => void>()
   #phase: DrainPhase = 'running'
-  /** Undefined before leave(). */
+  /** Both are undefined before leave(). */
   #host: LeaveHost | undefined
-  #deadline = Infinity
-  /** The end of the leave, which handlers do not get. */
-  #departureMs = 0
+  #deadline: Deadline | undefined
+  #failure: RollcallError | undefined
   /** As the runtime knows it. */
   #isWorking = false
   #check: { readonly timer: Timer; readonly isSoon: boolean } | undefined
@@ -192,11 +190,16 @@ export class Drain {
 
   /** Until the deadline of the leave. */
   get leftMs(): number {
-    return this.#deadline - this.#context.surroundings.now()
+    return this.#deadline?.leftMs ?? Infinity
   }
 
   get isOverdue(): boolean {
-    return this.leftMs <= EARLY_MS
+    return this.#deadline?.hasPassed === true
+  }
+
+  /** Set at the end of a leave that has dropped accepted messages. */
+  get failure(): RollcallError | undefined {
+    return this.#failure
   }
 
   /** What warnings call the open work. */
@@ -212,17 +215,14 @@ export class Drain {
   /** After the cluster's end, it only sets the deadline. */
   begin(host: LeaveHost): void {
     const { surroundings } = this.#context
-    const { timeoutMs = LEAVE_MS } = host
     this.#host = host
-    this.#deadline = surroundings.now() + timeoutMs
-    this.#departureMs = Math.min(DEPARTURE_MS, timeoutMs / 2)
+    this.#deadline = new Deadline(surroundings, host.timeoutMs)
     if (this.#isOver) return
     if (this.#needsDrain(host)) {
       this.#phase = 'fencing'
       this.#fences.awaitFirst(this.#peers)
       host.onDrain()
-      // The runtime keeps the deadline too, since a handler may block this thread.
-      host.post({ type: 'drain', forMs: this.#workLeftMs, leave: leaveCommand(host, this.#departureMs) })
+      this.#postDrain(this.#workLeftMs)
     } else this.depart()
     if (!this.#isOver) this.#work.onChange = this.#onChange
     inStartContext(surroundings, () => {
@@ -231,12 +231,13 @@ export class Drain {
     if (this.#phase !== 'departing' || this.#isWorking) this.#onChange()
   }
 
-  /** Ends the drain, if there is one. The runtime does that at the deadline. */
+  /** Ends the drain, if there is one. */
   depart(): void {
-    const host = this.#host
-    if (host === undefined || this.#phase === 'departing' || this.#isOver) return
+    const [host, deadline] = [this.#host, this.#deadline]
+    if (host === undefined || deadline === undefined || this.#phase === 'departing' || this.#isOver) return
     const hasDrained = this.hasBegun
-    const leftMs = hasDrained ? Math.max(0, this.leftMs) : (host.timeoutMs ?? LEAVE_MS)
+    this.#extend()
+    const leftMs = hasDrained ? Math.max(deadline.departureMs, deadline.leftMs) : deadline.timeoutMs
     this.#phase = 'departing'
     this.#fences.giveUp()
     if (hasDrained && this.#isWorkOverdue) this.#work.onOverdue()
@@ -245,14 +246,15 @@ export class Drain {
     host.post(leaveCommand(host, leftMs))
   }
 
-  /** The cluster has ended. Warns of the handlers for which the time has run out. */
+  /** The cluster has ended. Warns of the work that the leave has cut. */
   end(): void {
+    const wasLeaving = this.hasBegun
     this.#phase = 'over'
     this.#check?.timer.cancel()
-    this.#work.onChange = undefined
-    const unfinished = [...this.#work.unfinished].map(([consumer, count]) => `${consumer} (${count})`)
-    if (unfinished.length > 0 && this.#isWorkOverdue)
-      this.warnOfCut(unfinished.join(', '), undefined, '; a handler must not await leave()')
+    this.#work.onChange = this.#work.onFinished = undefined
+    const unfinished = [...this.#work.unfinished].map(([consumer, count]) => `${consumer} (${count})`).join(', ')
+    if (wasLeaving && this.#work.hasMessage) this.#fail(unfinished)
+    else if (unfinished !== '' && this.#isWorkOverdue) this.warnOfCut(unfinished, undefined, NO_AWAIT)
   }
 
   /** Follows the end of the features. The handlers of `close` are added after this. */
@@ -265,9 +267,20 @@ export class Drain {
     return new Promise((resolve) => (this.#work.onChange = () => this.hasWork || resolve()))
   }
 
-  warnOfCut(what: string, remedy: string = 'let it end sooner', note: string = ''): void {
-    const message = `the leave has run out of time for ${what}; ${remedy}, or pass leave() a longer timeoutMs${note}`
-    this.#context.warn({ kind: 'leave-cut', about: what }, 'ROLLCALL_TIMEOUT', message)
+  warnOfCut(what: string, remedy?: string, note?: string): void {
+    this.#context.warn({ kind: 'leave-cut', about: what }, 'ROLLCALL_TIMEOUT', cutMessage(what, remedy, note))
+  }
+
+  /** It warns too, for a caller that ignores the promise. */
+  #fail(unfinished: string): void {
+    const [code, message] = this.#isWorkOverdue
+      ? ([
+          'ROLLCALL_TIMEOUT',
+          cutMessage(`${unfinished || 'its handlers'}, and ${DROPPED}`, undefined, NO_AWAIT),
+        ] as const)
+      : (['ROLLCALL_STATE', `the cluster has closed during its leave, and ${DROPPED}; let the leave finish`] as const)
+    this.#failure = new RollcallError(code, message)
+    this.#context.warn({ kind: 'leave-cut' }, code, message)
   }
 
   get #isOver(): boolean {
@@ -278,13 +291,17 @@ export class Drain {
     return this.#phase !== 'running' && this.#phase !== 'fencing'
   }
 
+  get #isDraining(): boolean {
+    return AWAITED[this.#phase] !== undefined
+  }
+
   /** The time that handlers still have. */
   get #workLeftMs(): number {
-    return this.leftMs - this.#departureMs
+    return this.#deadline?.workLeftMs ?? Infinity
   }
 
   get #isWorkOverdue(): boolean {
-    return this.#workLeftMs <= EARLY_MS
+    return this.#deadline?.isWorkOverdue === true
   }
 
   get #hasWorkInTime(): boolean {
@@ -321,6 +338,20 @@ export class Drain {
     this.#host.refuseSends(names)
   }
 
+  #postDrain(forMs: number): void {
+    const [host, deadline] = [this.#host as LeaveHost, this.#deadline as Deadline]
+    host.post({ type: 'drain', forMs, leave: leaveCommand(host, deadline.departureMs) })
+  }
+
+  /** Messages that have not come as far as a handler's queue may be for any handler. */
+  #extend(): void {
+    if (!this.#isDraining) return
+    this.#deadline?.extend(() => {
+      const { busy } = this.#work
+      return (consumer) => this.#awaitsFences || busy.has(ANY_HANDLER) || busy.has(consumer)
+    })
+  }
+
   /** New work counts at once. Its end counts in a later turn, so that what a handler's end sets off comes first. */
   readonly #onChange = (): void => {
     const { surroundings, unref } = this.#context
@@ -339,7 +370,10 @@ export class Drain {
       this.#fences.giveUp()
     }
     this.#passCutoff()
-    if (this.#phase === 'closing' && !this.#awaitsFences && !this.#work.awaits(STAGE.begun)) inStartContext(surroundings, () => this.depart())
+    if (this.#phase === 'closing' && !this.#awaitsFences && !this.#work.awaits(STAGE.begun))
+      inStartContext(surroundings, () => this.depart())
+    this.#extend()
+    if (this.#isDraining && this.#isWorkOverdue) inStartContext(surroundings, () => this.depart())
     if (this.#phase === 'departing') this.#reportWork()
     if (this.#isOver || (this.#phase === 'departing' && !this.#isWorking) || this.#check !== undefined) return
     const dueMs = [RECHECK_MS, this.#fences.awaitedUntil - surroundings.now(), this.#workLeftMs].filter((ms) => ms > 0)
@@ -351,6 +385,10 @@ export class Drain {
     this.#isWorking = !this.#isWorking
     this.#host?.setWorking(this.#isWorking)
   }
+}
+
+function cutMessage(what: string, remedy: string = 'let it end sooner', note: string = ''): string {
+  return `the leave has run out of time for ${what}; ${remedy}, or pass leave() a longer timeoutMs${note}`
 }
 
 function leaveCommand({ timeoutMs = DEPARTURE_MS }: LeaveHost, longestMs: number): LeaveCommand {

@@ -10,6 +10,8 @@ import type { Entry, HandlerCall } from './work.ts'
 
 /** The queue of that handler. */
 export interface Handler<Item extends Delivery> {
+  /** What a warning calls it. */
+  readonly name: string
   readonly concurrency: number
   /** The messages that wait, apart from late ones. */
   backlog(): Mailbox<Item> | undefined
@@ -40,6 +42,15 @@ export class HandlerWork<Item extends Delivery> implements Entry {
   get ticket(): Ticket | undefined {
     if (this.#calls.leaving >= this.#handler.concurrency) return undefined
     return this.#handler.backlog()?.ticket ?? this.#late?.ticket
+  }
+
+  get waitsFor(): string {
+    return this.#handler.name
+  }
+
+  get hasMessage(): boolean {
+    const handler = this.#handler
+    return handler.backlog()?.some((item) => !handler.isRequest(item)) === true
   }
 
   /** Whether a late message may have its turn, once the backlog is empty. */

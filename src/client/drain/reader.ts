@@ -9,30 +9,40 @@ export interface ReaderOptions<Item> extends StreamOptions<Item> {
   /** What a warning calls the loop. */
   readonly consumer: string
   readonly ticketOfBeginning: Ticket
+  /** Whether it has looked at a message. One that has not may follow only the members. */
+  readonly readsMessages?: () => boolean
 }
 
 export class Reader<Item> extends ItemStream<Item> {
   readonly #work: Work
   readonly #entry: Entry
+  readonly #readsMessages: () => boolean
   /** The number of the latest item, counted from 1. */
   #added: number
   /** The same for the latest item of each stage. */
   readonly #latest = [-1, -1, -1, -1]
+  /** The same for the latest one-way message that is not late. */
+  #latestMessage = 0
   #isLoop = false
   /** How many bodies of the loop are about to begin, or are in their synchronous part. */
   #beginning = 0
 
   constructor(options: ReaderOptions<Item>) {
     super(options)
-    const { work, consumer, beginning, ticketOfBeginning } = options
+    const { work, consumer, beginning, ticketOfBeginning, readsMessages = () => false } = options
     const stage = (): Stage | undefined => this.#stage
+    const hasMessage = (): boolean => this.#latestMessage > this.#position && readsMessages()
     this.#work = work
+    this.#readsMessages = readsMessages
     this.#added = beginning.length
     if (beginning.length > 0) this.#latest[ticketOfBeginning] = beginning.length
     this.#entry = {
       consumer,
       get ticket(): Ticket | undefined {
         return stage()
+      },
+      get hasMessage(): boolean {
+        return hasMessage()
       },
     }
   }
@@ -44,6 +54,9 @@ export class Reader<Item> extends ItemStream<Item> {
   }
 
   override next(): Promise<IteratorResult<Item, undefined>> {
+    // Messages that it ignores must not keep a leave going.
+    if (this.#isLoop && (this.#latestMessage < this.#position || this.#readsMessages()))
+      this.#work.finished(this.#entry)
     const result = super.next()
     if (!this.#isLoop) return result
     // This reaction precedes that of the loop.
@@ -61,6 +74,12 @@ export class Reader<Item> extends ItemStream<Item> {
     this.#latest[ticket] = ++this.#added
     this.push(item, bytes, packing)
     this.#work.changed()
+  }
+
+  /** For a message that is no request. A leave fails if it stays unread. */
+  addOneWay(item: Item, ticket: Ticket, bytes: number, packing: Packing<Item>): void {
+    this.#latestMessage = this.#added + 1
+    this.add(item, ticket, bytes, packing)
   }
 
   /** `open` is called when the item's turn comes, and skips it after the cutoff. */

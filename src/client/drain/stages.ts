@@ -79,6 +79,16 @@ const STAGES: Readonly<Record<WorkKind, readonly [Stage, Stage, Stage, Stage]>> 
   poll:             [ignored,  ignored,  ignored,  ignored],
 }
 
+/** The work that a phase waits for, and of which no more can follow without end. Its progress extends the leave. */
+export const AWAITED: Readonly<Record<DrainPhase, Stage | undefined>> = {
+  running: undefined,
+  fencing: accepted,
+  finishing: own,
+  closing: begun,
+  departing: undefined,
+  over: undefined,
+}
+
 export function stageOf(kind: WorkKind, phase: DrainPhase): Stage {
   return STAGES[kind][COLUMNS[phase]]
 }

@@ -1,6 +1,9 @@
 /** The registry of the work that this member has accepted and not finished. A leave waits for it. */
-import type { Stage } from './stages.ts'
+import { STAGE, type Stage } from './stages.ts'
 import { type Ticket, Tickets } from './tickets.ts'
+
+/** For messages that wait ahead of all handlers. */
+export const ANY_HANDLER: unique symbol = Symbol()
 
 /** A message that waits, a queue of such messages, or other work whose ticket can change. */
 export interface Entry {
@@ -8,6 +11,10 @@ export interface Entry {
   readonly ticket: Ticket | undefined
   /** What a warning calls it. Undefined if its end has a warning of its own. */
   readonly consumer?: string | undefined
+  /** For messages that wait: the consumer whose progress is theirs too. */
+  readonly waitsFor?: string | typeof ANY_HANDLER | undefined
+  /** Whether it has a one-way message that has yet to reach its handler. Read only at the cluster's end. */
+  readonly hasMessage?: boolean | undefined
   /** A leave has run out of time for it, and is announced now. */
   onOverdue?(): void
   /** The cluster has closed before it. */
@@ -23,11 +30,13 @@ export interface HandlerCall extends Entry {
 }
 
 /** What the features see of the registry. */
-export type Work = Pick<Registry, 'add' | 'delete' | 'changed' | 'run' | 'addCall' | 'deleteCall'>
+export type Work = Pick<Registry, 'add' | 'delete' | 'changed' | 'run' | 'finished' | 'addCall' | 'deleteCall'>
 
 export class Registry {
   /** Called when work is added, or may have ended. Only the drain sets it. */
   onChange: (() => void) | undefined
+  /** The same when a handler has finished a call. */
+  onFinished: ((consumer: string, stage: Stage) => void) | undefined
   /** Bound: those of the queues. */
   readonly #entries = new Set<Entry>()
   /** Handlers are only counted, so that a dropped promise holds no memory. Key: consumer. Bound: the service's handlers. */
@@ -43,6 +52,19 @@ export class Registry {
     for (const { consumer, ticket } of this.#entries)
       if (consumer !== undefined && ticket !== undefined) counts.set(consumer, (counts.get(consumer) ?? 0) + 1)
     return counts
+  }
+
+  /** The consumers that have calls or messages to finish. */
+  get busy(): ReadonlySet<string | typeof ANY_HANDLER> {
+    const busy = new Set<string | typeof ANY_HANDLER>(this.#running.keys())
+    for (const { ticket, consumer, waitsFor = consumer } of this.#entries)
+      if (waitsFor !== undefined && ticket !== undefined && ticket < STAGE.late) busy.add(waitsFor)
+    return busy
+  }
+
+  /** Whether an accepted one-way message has yet to reach its handler. */
+  get hasMessage(): boolean {
+    return this.#entries.values().some(({ hasMessage, ticket }) => hasMessage === true && ticket !== STAGE.late)
   }
 
   /** Whether work of that stage or an earlier one is open, apart from this member's own requests. */
@@ -90,8 +112,16 @@ export class Registry {
     this.#current = call
     const result = start()
     this.#current = outer
-    if (result !== undefined) this.#await(call, result)
+    if (result === undefined) this.finished(call)
+    else this.#await(call, result)
     return result
+  }
+
+  /** A handler has finished a call. {@link run} reports that itself. */
+  finished(call: Entry): void {
+    if (this.onFinished === undefined) return
+    const { consumer, ticket } = call
+    if (consumer !== undefined && ticket !== undefined) this.onFinished(consumer, ticket)
   }
 
   onOverdue(): void {
@@ -121,6 +151,7 @@ export class Registry {
       if (isCounted) counts?.add(ticket, -1)
       else this.#entries.delete(call)
       if (isCounted && this.#running.get(consumer)?.total === 0) this.#running.delete(consumer)
+      this.finished(call)
       this.onChange?.()
       call.onSettled?.()
     })

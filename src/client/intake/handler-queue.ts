@@ -25,6 +25,12 @@ const CALL_BYTES = 512
 /** With more than this waiting, the senders are asked to wait, until half of it is left. */
 const HOLD_BYTES = 128 * 1024
 
+/** The same for a backlog that takes this long, so that a leave can finish it soon. */
+const HOLD_MS = 4000
+
+/** The mean duration follows about so many of the latest calls. */
+const MEAN_CALLS = 16
+
 /** How often a queue is checked. No event says that the garbage collector has made room. */
 const CHECK_MS = 250
 
@@ -62,6 +68,9 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   #mailbox: Mailbox<Item> | undefined
   /** How long the latest call took. */
   #durationMs = 0
+  #meanMs = 0
+  /** Up to {@link MEAN_CALLS}. */
+  #endedCalls = 0
   #pending = 0
   #check: Timer | undefined
   /** Counted in checks, so that a stall of this process adds little. */
@@ -78,6 +87,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
     this.#calls = new PendingCalls(context.surroundings)
     this.#feed = context.intake.inbox.feed(SHARED_TURN, { hasNext: () => this.#hasNext, next: () => this.#next() })
     this.#work = new HandlerWork(context.drain, {
+      name,
       concurrency,
       backlog: () => this.#mailbox,
       newMailbox: () => this.#newMailbox(),
@@ -165,6 +175,11 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
     return (this.hasBacklog || this.#work.hasLate) && this.#hasRoom
   }
 
+  /** How long the messages that wait will take. Without `concurrency`, they wait only for memory. */
+  get #backlogMs(): number {
+    return ((this.#mailbox?.size ?? 0) * this.#meanMs) / this.concurrency
+  }
+
   get #mayBurst(): boolean {
     return this.holds.idleMs < STALL_TIMEOUT_MS
   }
@@ -184,7 +199,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   #enqueue(item: Item): void {
     const mailbox = (this.#mailbox ??= this.#newMailbox())
-    const isBehind = mailbox.bytes > HOLD_BYTES
+    const isBehind = mailbox.bytes > HOLD_BYTES || this.#backlogMs > HOLD_MS
     const outcome = mailbox.add(item, this.#mayBurst)
     if (outcome === 'queued') this.#work.onQueued()
     if (isBehind && outcome !== 'dropped' && this.canHold(item)) this.holds.add(item.from)
@@ -199,7 +214,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
     this.#stalledMs = 0
     this.#take(entry)
     this.#work.onTaken()
-    if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2) this.holds.release()
+    if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2 && this.#backlogMs <= HOLD_MS / 2) this.holds.release()
   }
 
   #take(entry: Item | Gap, ticket?: Ticket): void {
@@ -223,6 +238,8 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   #onCallEnded(durationMs: number): void {
     this.#durationMs = durationMs
+    this.#endedCalls = Math.min(this.#endedCalls + 1, MEAN_CALLS)
+    this.#meanMs += (durationMs - this.#meanMs) / this.#endedCalls
     this.holds.onProgress()
   }
 

@@ -8,7 +8,7 @@ import { UNPACKED_SHARE } from '../stream.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
 import { earlierOf, type Ticket } from '../drain/tickets.ts'
-import type { Entry, Work } from '../drain/work.ts'
+import { ANY_HANDLER, type Entry, type Work } from '../drain/work.ts'
 import type { Memory } from '../memory.ts'
 import { type Inbox, SHARED_TURN } from './inbox.ts'
 
@@ -19,6 +19,8 @@ export interface Held {
   /** The memory that it holds. */
   readonly bytes: number
   readonly ticket: Ticket
+  /** Whether it is a one-way message, and no request. */
+  readonly isOneWay?: boolean
   /** Whether what it waits for exists now. */
   isReady(): boolean
   /** Called in a turn of the inbox. */
@@ -44,6 +46,7 @@ interface HoldContext {
 }
 
 export class Hold implements Entry {
+  readonly waitsFor: typeof ANY_HANDLER = ANY_HANDLER
   readonly #context: HoldContext
   /** The messages of one key keep their order. Bound: the account of received messages. */
   readonly #lines = new Map<string, Line>()
@@ -60,6 +63,10 @@ export class Hold implements Entry {
     let earliest: Ticket | undefined
     for (const line of this.#lines.values()) earliest = earlierOf(earliest, readyItemOf(line)?.ticket)
     return earliest
+  }
+
+  get hasMessage(): boolean {
+    return this.#lines.values().some((line) => readyItemOf(line)?.isOneWay === true)
   }
 
   /** Whether messages should wait encoded. Many decoded survivors make the young generation grow. */

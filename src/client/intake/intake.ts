@@ -13,7 +13,7 @@ import type { Claim } from '../../protocol/types.ts'
 import type { MessageGate, Surroundings } from '../../surroundings.ts'
 import type { Drain } from '../drain/drain.ts'
 import type { Ticket } from '../drain/tickets.ts'
-import type { Entry } from '../drain/work.ts'
+import { ANY_HANDLER, type Entry } from '../drain/work.ts'
 import type { Member } from '../member.ts'
 import type { Memory } from '../memory.ts'
 import type { MemberEvent, View } from '../view.ts'
@@ -26,6 +26,8 @@ import { type Sender, Senders } from './senders.ts'
 export interface Receiver<M, Message> {
   /** The size of a message that is to wait for its sender's admission. Without this, such a message is dropped at once. */
   keep?(message: Message): number
+  /** Without this, all its messages are one-way. */
+  isRequest?(message: Message): boolean
   /** Called in a turn of the inbox. */
   deliver(message: Message, from: Member<M>, ticket: Ticket): void
   drop?(message: Message, cause: 'hidden' | 'closed'): void
@@ -73,7 +75,8 @@ export class Intake<M> {
       return this.#holdForSender(sender, message, receiver, ticket)
     if (from === undefined) return receiver.drop?.(message, 'hidden')
     if (this.inbox.hasTime) return this.inbox.push(name, () => this.#deliver(message, from, receiver, ticket))
-    const arrival: Entry = { ticket, end: () => receiver.drop?.(message, 'closed') }
+    const hasMessage = receiver.isRequest?.(message) !== true
+    const arrival: Entry = { ticket, waitsFor: ANY_HANDLER, hasMessage, end: () => receiver.drop?.(message, 'closed') }
     this.#drain.work.add(arrival)
     this.inbox.push(name, () => {
       this.#deliver(message, from, receiver, ticket)
@@ -114,6 +117,7 @@ export class Intake<M> {
     const held = {
       bytes: MESSAGE_BYTES + (receiver.keep?.(message) ?? 0),
       ticket,
+      isOneWay: receiver.isRequest?.(message) !== true,
       isReady: () => find() !== undefined,
       deliver: () => this.#deliver(message, find() as Member<M>, receiver, ticket),
       drop: (isFull: boolean) => receiver.drop?.(message, isFull || find() === undefined ? 'hidden' : 'closed'),

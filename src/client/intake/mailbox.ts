@@ -61,6 +61,10 @@ export class Mailbox<Item extends Delivery> {
     return this.#tickets.earliest
   }
 
+  some(test: (item: Item) => boolean): boolean {
+    return this.#entries.toArray().some((entry) => 'payload' in entry && test(entry))
+  }
+
   /** `dropped` follows {@link Mailbox.dropUntilGap}. */
   add(delivery: Item, mayBurst: boolean): 'queued' | 'overflow' | 'dropped' {
     const { name } = delivery.from

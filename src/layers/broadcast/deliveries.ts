@@ -1,7 +1,7 @@
 /** Queues the broadcasts of admitted senders for the inbox. Gossip has no backpressure, so the queue has a bound of its own. */
 import type { ClientContext } from '../../client/client.ts'
 import { type Ticket, Tickets } from '../../client/drain/tickets.ts'
-import type { Entry } from '../../client/drain/work.ts'
+import { ANY_HANDLER, type Entry } from '../../client/drain/work.ts'
 import { MESSAGE_BYTES } from '../../client/intake/footprint.ts'
 import { SHARED_TURN } from '../../client/intake/inbox.ts'
 import type { Member } from '../../client/member.ts'
@@ -30,6 +30,7 @@ interface Queued<M> {
 }
 
 export class Deliveries<M> implements Entry {
+  readonly waitsFor: typeof ANY_HANDLER = ANY_HANDLER
   readonly #parts: DeliveryParts<M>
   /** Requests go first, because their callers wait. Bound of both: a share of the memory budget. */
   readonly #requests = new Queue<Queued<M>>()
@@ -52,6 +53,10 @@ export class Deliveries<M> implements Entry {
   /** No fence stops broadcasts, so a leave waits only for those that came before it. */
   get ticket(): Ticket | undefined {
     return this.#tickets.earliestInTime
+  }
+
+  get hasMessage(): boolean {
+    return this.#broadcasts.toArray().some(({ ticket }) => !this.#parts.drain.isLate(ticket))
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The one-way messages of a member to itself, from `send()` until their handler is due. */
 import type { ClientContext } from '../../client/client.ts'
 import type { Ticket } from '../../client/drain/tickets.ts'
-import type { Entry } from '../../client/drain/work.ts'
+import { ANY_HANDLER, type Entry } from '../../client/drain/work.ts'
 import { recordCost } from '../../client/memory.ts'
 import { PEER_QUEUE_RESERVE } from '../../protocol/tools/queue-limits.ts'
 import type { Arrivals } from './arrivals.ts'
@@ -46,7 +46,7 @@ export class LocalSends<M> {
     const end = (): void => {
       if (this.#take(id) !== undefined) losses.onUnhandled(name, 'closed')
     }
-    const send: LocalSend = { ticket: drain.ticket('own-send'), data, end }
+    const send: LocalSend = { ticket: drain.ticket('own-send'), waitsFor: ANY_HANDLER, hasMessage: true, data, end }
     this.#charge(data, 1)
     this.#waiting.set(id, send)
     this.#turns.add(id)
