@@ -218,7 +218,7 @@ describe('A5 A seed that does not mean well', () => {
   function pretendToBeASeed(stranger: Stranger, answer: Answer): void {
     stranger.whenCaught = ({ packet: { message }, from }: Caught) => {
       if (message.kind === 'hello') {
-        stranger.send(from, { kind: 'challenge', nonce: message.nonce, cookie: new Uint8Array(16), digest: NO_DIGEST })
+        stranger.send(from, { kind: 'challenge', nonce: message.nonce, cookie: new Uint8Array(16), digest: { ...NO_DIGEST, count: 2 } })
       } else if (message.kind === 'want') {
         const { nonce: asked } = message
         answer(message, (after, through, records) => {
@@ -271,7 +271,7 @@ describe('R2 A list of the largest records', () => {
     const stranger = await town.stranger()
     const inOrder = records.toSorted((one, other) => compareNames(one.claim.name, other.claim.name))
     stranger.whenCaught = ({ packet: { message }, from }) => {
-      if (message.kind === 'hello') stranger.send(from, { kind: 'challenge', nonce: message.nonce, cookie: new Uint8Array(16), digest: NO_DIGEST })
+      if (message.kind === 'hello') stranger.send(from, { kind: 'challenge', nonce: message.nonce, cookie: new Uint8Array(16), digest: { ...NO_DIGEST, count: 2 } })
       if (message.kind !== 'want') return
       const done = inOrder.findIndex((each) => each.claim.name === message.after) + 1
       for (const [index, each] of inOrder.entries()) {

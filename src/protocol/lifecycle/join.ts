@@ -79,6 +79,8 @@ export class Join {
   #areAllSeedsKnown = false
   /** The wait for a list has timed out, and this member announces itself once its name is settled. */
   #announcesWithoutList = false
+  /** `start()` has stopped waiting for a list. */
+  #hasTimedOut = false
   /** When it last announced itself through a load balancer. It then takes its list from whoever responds (H4). */
   #searchedAt: Instant | undefined
   /** Each search pays for one handshake with an unverified address, so forged pings cannot multiply those (A1). */
@@ -103,6 +105,12 @@ export class Join {
   /** Whether this member has its name and its first list, which is empty for the first member of a cluster. */
   get isSettled(): boolean {
     return this.#phase === 'introducing' || this.#phase === 'joined'
+  }
+
+  /** What this member tells newcomers (R1). One that no seed has answered in time has joined once it lists a peer. */
+  get hasJoined(): boolean {
+    if (this.#phase === 'joined') return true
+    return this.#hasTimedOut && this.isReached && this.#parts.members.peers.some(({ isListed }) => isListed)
   }
 
   /** Whether another process may still hold this member's name, so that it cannot announce itself yet. */
@@ -188,15 +196,15 @@ export class Join {
 
   /** No list has arrived in time. The search goes on, but others can join this member meanwhile. */
   onTimeout(now: Instant): void {
-    this.#announcesWithoutList = this.#parts.detector.conflict.isOpen
-    if (!this.#announcesWithoutList) this.#announce(now, false)
+    this.#hasTimedOut = true
+    this.#announceWithoutList(now)
   }
 
   /** A seed that has answered as this member may lead to others too. */
   onBalancer(now: Instant): void {
     this.#searchedAt = now
     this.#mayAskForList = true
-    this.onTimeout(now)
+    this.#announceWithoutList(now)
   }
 
   /** Until when peers may list this member although it knows none of them, so that it could not notify them of a leave. */
@@ -243,7 +251,7 @@ export class Join {
       // That lists the peers, after the layers have seen this input's other changes.
       this.#parts.layers.reportChanges(now)
     }
-    if (this.#announcesWithoutList) this.onTimeout(now)
+    if (this.#announcesWithoutList) this.#announceWithoutList(now)
   }
 
   /**
@@ -298,6 +306,11 @@ export class Join {
       if (!introductions.isActive) queue.gossipAll(now)
     }
     this.checkPeers(now)
+  }
+
+  #announceWithoutList(now: Instant): void {
+    this.#announcesWithoutList = this.#parts.detector.conflict.isOpen
+    if (!this.#announcesWithoutList) this.#announce(now, false)
   }
 
   /** From now on this member's claim may be sent (N4): in introductions, or else by gossip. */

@@ -30,8 +30,8 @@ export interface ComparisonServerParts {
   readonly memberRules: Pick<MemberRules, 'self'>
 }
 
-/** The record that is served for an entry. */
-export type EncodeEntry = (entry: Entry) => Uint8Array
+/** The record that is served for an entry; undefined if none is. */
+export type EncodeEntry = (entry: Entry) => Uint8Array | undefined
 
 export class ComparisonServer {
   readonly #parts: ComparisonServerParts
@@ -99,7 +99,7 @@ export class ComparisonServer {
     let page: { readonly absent: number[]; readonly updates: Uint8Array[] } = { absent: [], updates: [] }
     let left = room
     for (const place of places) {
-      const found = [...this.#parts.members.list.at(place)].map(encode)
+      const found = [...this.#parts.members.list.at(place)].flatMap((entry) => encode(entry) ?? [])
       for (const bytes of found.length === 0 ? [undefined] : found) {
         const length = bytes?.length ?? PLACE_BYTES
         if (length > left) {

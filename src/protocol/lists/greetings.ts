@@ -2,7 +2,7 @@
  * The handshake that begins a list download or a repair. seed-rounds.ts and repair-schedule.ts decide when one is due.
  *
  * ```
- *   asked ── challenge ──► answered ──► its list is taken, one at a time, the quickest first
+ *   asked ── challenge ──► answered ──► its list is taken, one at a time; that of an unjoined seed only after seed-wait.ts
  *     │ ▲                      │
  *     └─┘ no answer: again     └── already joined: only if its digest says that there is something to mend
  *     └── its own hello comes back ──► self, until the next round, or until a challenge comes all the same
@@ -10,20 +10,21 @@
  */
 import type { Counters } from '../counters.ts'
 import type { ReplyTimes } from '../detection/reply-times.ts'
+import { saysLiving } from '../members/precedence.ts'
+import { compareNames } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { hexDigits } from '../tools/random.ts'
 import {
-  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Life, type Message, type Nonce, type Purpose, sameAddress, type Update,
+  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Life, type Nonce, type Purpose, sameAddress, type Sequence, type Update,
 } from '../types.ts'
 import { ComparisonClient } from './comparison-client.ts'
 import { ListClient } from './list-client.ts'
 import { RepairSchedule, type RepairScheduleParts } from './repair-schedule.ts'
 import { SeedRounds, type SeedRoundsParts } from './seed-rounds.ts'
-import type { Compared, Findings, Occasion, Page, Session, Source } from './session.ts'
-
-type Challenge = Extract<Message, { kind: 'challenge' }>
+import { SeedWait, type SeedWaitParts } from './seed-wait.ts'
+import { type Challenge, type Compared, type Findings, type Occasion, type Page, saysJoined, type Session, type Source } from './session.ts'
 
 /** The wait between two greetings of one silent address grows to at most this many times the first wait. */
 const PATIENCE = 10
@@ -43,8 +44,8 @@ export const RETURN_MS = 10_000
 /** Without hairpin NAT, a hello to this member's advertised address does not come back. A predecessor there gets so long to reply. */
 const OWN_ADDRESS_WAIT_MS = 1000
 
-/** What has come of the handshake with a seed. One that has `replied` has yet to send its list. */
-export type SeedStatus = 'silent' | 'replied' | 'self'
+/** What has come of the handshake with a seed. One that has `replied` has yet to send its list. An `empty` one is an observer that lists nobody. */
+export type SeedStatus = 'silent' | 'replied' | 'empty' | 'self'
 
 interface Greeting {
   readonly address: Address
@@ -55,6 +56,10 @@ interface Greeting {
   attempts: number
   askAgainAt: Instant
   reply: Reply | undefined
+  /** Its reply offered an empty list. It stays `asked`, since that observer may find the members. */
+  isEmpty: boolean
+  /** How often a download from there was given up. */
+  readonly failures: number
   /** Who is asked, if it must be that member. */
   readonly member: string | undefined
   /** The list is wanted whether or not a repair is due. */
@@ -67,9 +72,12 @@ interface Reply extends Pick<Challenge, 'cookie' | 'digest'> {
   readonly sender: string
   /** The instance that was listed under that name. */
   readonly listed: Instance | undefined
+  readonly hasJoined: boolean
+  /** Since the first hello. */
+  readonly tookMs: number
 }
 
-export interface GreetingParts extends SeedRoundsParts, RepairScheduleParts {
+export interface GreetingParts extends SeedRoundsParts, RepairScheduleParts, SeedWaitParts {
   readonly writer: PacketWriter
   readonly introductions: { readonly isActive: boolean }
   readonly budget: Budget
@@ -86,6 +94,7 @@ export class Greetings {
   readonly seeds: SeedRounds
   readonly repairs: RepairSchedule
   readonly #parts: GreetingParts
+  readonly #wait: SeedWait
   /**
    * Key: address text. Bound: the addresses of the seeds, those asked after an absence, and members greeted for a repair: one
    * per gap between repairs, until it was greeted {@link ATTEMPTS_ONCE_JOINED} times.
@@ -94,6 +103,8 @@ export class Greetings {
   #session: Session | undefined
   /** The reply that began it. Pages count only from the same sender, as anybody who has read the nonce can repeat it. */
   #partner: Reply | undefined
+  /** The latest whole list came, or is coming, from a seed that has joined. */
+  #hasJoinedSource = false
   #backUntil: Instant | undefined
   /** Rounds in a row in which all seeds were this member, while it knew of nobody else. */
   #roundsAlone = 0
@@ -104,6 +115,7 @@ export class Greetings {
 
   constructor(parts: GreetingParts, now: Instant) {
     this.#parts = parts
+    this.#wait = new SeedWait(parts)
     this.repairs = new RepairSchedule(parts, now)
     this.seeds = new SeedRounds(parts, this.repairs, now)
   }
@@ -119,13 +131,14 @@ export class Greetings {
   }
 
   status(address: Address): SeedStatus {
-    const state = this.#greetings.get(addressText(address))?.state
+    const { state, isEmpty } = this.#greetings.get(addressText(address)) ?? {}
     if (state === 'self') return 'self'
-    return state === 'answered' ? 'replied' : 'silent'
+    if (state === 'answered') return 'replied'
+    return isEmpty ? 'empty' : 'silent'
   }
 
   /** Greets what the seeds' names stand for now, and forgets what they stood for before. Greetings of members go on. */
-  greet(addresses: readonly Address[], now: Instant, pending: readonly Address[] = []): void {
+  greet(addresses: readonly Address[], now: Instant, pending: readonly Address[] = [], expectsMore: boolean = false): void {
     const before = this.#greetings
     this.#greetings = new Map([...before].filter(([, { ofSeed }]) => !ofSeed))
     const hasList = this.isSettled && !this.isBack(now)
@@ -144,6 +157,8 @@ export class Greetings {
       this.#begin(address, hasList ? 'repair' : 'join', now, { wanted: this.isBack(now), ofSeed: true, attempts })
     }
     this.#recogniseOwnAddress(now)
+    this.#wait.expectsSeeds = expectsMore
+    this.#reviewWait(now)
   }
 
   /** True if all that the seeds stand for turned out to be this member. */
@@ -197,6 +212,7 @@ export class Greetings {
 
   /** The first list is in and the name is settled. */
   markSettled(now: Instant): void {
+    this.#wait.end()
     this.repairs.onJoined(now)
     this.seeds.onJoined(now)
   }
@@ -220,16 +236,25 @@ export class Greetings {
     for (const greeting of this.#greetings.values()) {
       // Copies of its own hellos must not keep a newcomer from its seeds: an answer counts for more.
       if (greeting.nonce !== message.nonce || greeting.state === 'answered' || (greeting.member ?? sender) !== sender) continue
-      greeting.state = 'answered'
       if (greeting.ofSeed) this.seeds.onReply(greeting.address, life)
-      greeting.reply = { sender, listed: this.#parts.members.get(sender)?.shown?.instance, cookie: message.cookie, digest: message.digest }
+      greeting.isEmpty = greeting.purpose === 'join' && message.digest.count === 0
+      if (greeting.isEmpty) {
+        this.#reviewWait(now)
+        return true
+      }
+      greeting.state = 'answered'
+      const listed = this.#parts.members.get(sender)?.shown?.instance
+      greeting.reply = { sender, listed, cookie: message.cookie, digest: message.digest, hasJoined: saysJoined(message), tookMs: now - greeting.begunAt }
+      if (!this.isSettled && greeting.purpose === 'join') {
+        this.#onFirstListOffered(greeting, now)
+        return true
+      }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
       const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
       const isDue = !this.#parts.introductions.isActive && this.repairs.isDue(message.digest, now)
       const wanted = !this.isSettled || ((greeting.wanted || isUnlistedSeed) && !isMended) || isDue || this.#offersLongerList(greeting)
-      const overtakesRepair = !this.isSettled && greeting.purpose === 'join' && this.#session?.purpose === 'repair'
-      if (wanted && (this.#session === undefined || overtakesRepair)) this.#converse(greeting, now)
+      if (wanted && this.#session === undefined) this.#converse(greeting, now)
       else if (this.isSettled && !this.isBack(now)) this.#forget(greeting.address)
       return true
     }
@@ -242,6 +267,10 @@ export class Greetings {
     if (session === undefined || sender !== this.#partner?.sender || !session.take(message, updates, now)) return false
     if (!session.done) return true
     const { partner, purpose, findings } = session
+    if (purpose === 'join' && !findings.updates.some(({ claim }) => saysLiving(claim))) {
+      this.#onEmptyList(session, now)
+      return true
+    }
     this.#session = undefined
     this.#forget(partner.address)
     // Other members that were asked for a list were asked in case this one did not give its own.
@@ -255,6 +284,22 @@ export class Greetings {
     const longer = this.#greetings.values().find((greeting) => this.#offersLongerList(greeting))
     if (longer !== undefined) this.#converse(longer, now)
     return true
+  }
+
+  /** A port has refused a connected send. False if that was no check of a seed. */
+  refused(check: Sequence, now: Instant): boolean {
+    if (!this.#wait.onRefusal(check)) return false
+    this.#reviewWait(now)
+    return true
+  }
+
+  hasVerdictsDue(now: Instant): boolean {
+    return now >= this.#wait.deadline
+  }
+
+  /** Gives up on the seeds that were silent at `due`. A starting process stalls often, so the socket must have been drained since (W1). */
+  judge(due: Instant, now: Instant): void {
+    if (this.hasVerdictsDue(due)) this.#endWait(now)
   }
 
   /** A member's digest, heard in an ack: the member that pinged mends the difference. */
@@ -271,6 +316,7 @@ export class Greetings {
 
   duties(now: Instant): void {
     this.#recogniseOwnAddress(now)
+    this.#reviewWait(now)
     this.seeds.checkOccupants(now)
     if (this.repairs.takeDue(now) && this.#mayRepair(now)) this.#repairBacklog(now)
     if (now >= this.#nextRoundAt && this.seeds.takeDue(now)) {
@@ -297,7 +343,47 @@ export class Greetings {
     return this.#parts.introductions.isActive ? Infinity : this.seeds.nextAt
   }
 
-  /** The first seed to reply may be starting itself, and know only a few members (R1). */
+  /** A joined seed's list is taken at once, and takes precedence over an unjoined seed's (R1). Both do over a repair. */
+  #onFirstListOffered(greeting: Greeting, now: Instant): void {
+    const { hasJoined } = greeting.reply as Reply
+    if (hasJoined) this.#wait.end()
+    else this.#wait.begin(now)
+    if (this.#wait.isWaiting) return this.#reviewWait(now)
+    const isBusy = this.#session?.purpose === 'join'
+    const isTaken = isBusy ? hasJoined && !this.#hasJoinedSource && greeting.failures === 0 : hasJoined || !this.#hasJoinedSource
+    if (isTaken) this.#converse(greeting, now)
+  }
+
+  /** Ends the wait for a joined seed if no seed is left that could be one. */
+  #reviewWait(now: Instant): void {
+    if (!this.#wait.isWaiting) return
+    const silent = [...this.#greetings.values()].filter(({ ofSeed, state, isEmpty }) => ofSeed && state === 'asked' && !isEmpty)
+    if (!this.#wait.awaits(silent)) return this.#endWait(now)
+    for (const greeting of this.#wait.checkPorts(silent, now)) this.#sayHello(greeting)
+  }
+
+  #endWait(now: Instant): void {
+    this.#wait.end()
+    this.#askBestSource(now)
+  }
+
+  #askBestSource(now: Instant): void {
+    if (this.#wait.isWaiting) return
+    const replied = [...this.#greetings.values()].filter(({ state, purpose }) => state === 'answered' && (this.isSettled || purpose === 'join'))
+    const [best] = replied.toSorted(compareSources)
+    if (best !== undefined) this.#converse(best, now)
+  }
+
+  /** An observer has lost its last member since it replied. */
+  #onEmptyList({ partner }: Session, now: Instant): void {
+    const greeting = this.#greetings.get(addressText(partner.address))
+    if (greeting !== undefined) Object.assign(greeting, { state: 'asked', reply: undefined, isEmpty: true } satisfies Partial<Greeting>)
+    this.#session = undefined
+    this.#hasJoinedSource = false
+    if (!this.isSettled || this.isBack(now)) this.#askBestSource(now)
+  }
+
+  /** The first list may be that of a seed which knew only a few members (R1). */
   #offersLongerList({ purpose, reply }: Greeting): boolean {
     return purpose === 'join' && reply !== undefined && reply.digest.count > 2 * this.#parts.members.size
   }
@@ -336,19 +422,19 @@ export class Greetings {
   }
 
   earliest(): Instant | undefined {
-    let earliest = Math.min(this.#nextRoundAt, this.repairs.nextAt)
+    let earliest = Math.min(this.#nextRoundAt, this.repairs.nextAt, this.#wait.nextAt)
     for (const greeting of this.#greetings.values()) if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
     if (this.#ownAddressAt !== undefined && this.#atOwnAddress !== undefined) earliest = Math.min(earliest, this.#ownAddressAt)
     if (this.#session !== undefined) earliest = Math.min(earliest, this.#session.wakesAt)
     return earliest === Infinity ? undefined : (earliest as Instant)
   }
 
-  #begin(address: Address, purpose: Purpose, now: Instant, { wanted, ofSeed, member, attempts = 0 }: Pick<Greeting, 'wanted' | 'ofSeed'> & Partial<Pick<Greeting, 'member' | 'attempts'>>): void {
+  #begin(address: Address, purpose: Purpose, now: Instant, { wanted, ofSeed, member, attempts = 0, failures = 0 }: Pick<Greeting, 'wanted' | 'ofSeed'> & Partial<Pick<Greeting, 'member' | 'attempts' | 'failures'>>): void {
     const [key, nonce] = [addressText(address), hexDigits(this.#parts.nonces) as Nonce]
     // This replaces any handshake with that address, and a repair would not end the join (R1).
     const isJoin = !this.isSettled && (this.seeds.has(address) || this.#greetings.get(key)?.purpose === 'join')
     const greeting: Greeting = {
-      address, purpose: isJoin ? 'join' : purpose, nonce, begunAt: now, state: 'asked', attempts, askAgainAt: now, reply: undefined, member, wanted,
+      address, purpose: isJoin ? 'join' : purpose, nonce, begunAt: now, state: 'asked', attempts, askAgainAt: now, reply: undefined, isEmpty: false, failures, member, wanted,
       ofSeed: ofSeed || this.seeds.has(address),
     }
     this.#greetings.set(key, greeting)
@@ -356,7 +442,7 @@ export class Greetings {
   }
 
   #askAgain(greeting: Greeting, now: Instant): void {
-    const { writer, budget, replyTimes } = this.#parts
+    const { budget, replyTimes } = this.#parts
     if ((this.isSettled || !greeting.ofSeed) && greeting.attempts >= ATTEMPTS_ONCE_JOINED) {
       this.#forget(greeting.address)
       return
@@ -368,10 +454,13 @@ export class Greetings {
     const waitMs = Math.max(replyTimes.requestTimeoutMs, this.#parts.settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8)))
     greeting.attempts++
     greeting.askAgainAt = later(now, waitMs)
-    const { address, nonce, purpose } = greeting
+    this.#sayHello(greeting)
+  }
+
+  #sayHello({ address, nonce, purpose, ofSeed }: Greeting): void {
     const hello = { kind: 'hello', nonce, purpose: this.#parts.observes ? 'observe' : purpose, to: address } as const
-    if (greeting.ofSeed) writer.bare(address, hello)
-    else writer.limited(address, hello)
+    if (ofSeed) this.#parts.writer.bare(address, hello)
+    else this.#parts.writer.limited(address, hello)
   }
 
   /** Its source gives the list too slowly, and another is ready to give it. */
@@ -393,11 +482,12 @@ export class Greetings {
   }
 
   /** A newcomer takes the whole list; a member that has one compares the two. */
-  #converse({ address, purpose, nonce, reply, begunAt }: Greeting, now: Instant): void {
+  #converse({ address, purpose, nonce, reply }: Greeting, now: Instant): void {
     if (reply === undefined) return
     this.#partner = reply
+    if (purpose === 'join') this.#hasJoinedSource = reply.hasJoined
     const { members, replyTimes: settings } = this.#parts
-    const partner = { address, nonce, cookie: reply.cookie, answeredWithinMs: now - begunAt }
+    const partner = { address, nonce, cookie: reply.cookie, answeredWithinMs: reply.tookMs }
     if (purpose === 'join') this.#session = new ListClient({ partner, settings, now })
     else this.#session = new ComparisonClient({ partner, settings, members, records: Math.max(reply.digest.count, members.digest(now).count), now })
   }
@@ -407,10 +497,16 @@ export class Greetings {
     const greeting = this.#greetings.get(addressText(failed.partner.address))
     this.#session = undefined
     this.#forget(failed.partner.address)
+    if (failed.purpose === 'join') this.#hasJoinedSource = false
     if (this.isSettled && !this.isBack(now)) return
     // Unless it was a seed's address, and is not any more.
-    if (greeting !== undefined) this.#begin(greeting.address, 'join', now, { ...greeting, attempts: 0, wanted: true })
-    const other = this.#greetings.values().find((greeting) => greeting.state === 'answered')
-    if (other !== undefined) this.#converse(other, now)
+    if (greeting !== undefined) this.#begin(greeting.address, 'join', now, { ...greeting, attempts: 0, failures: greeting.failures + 1, wanted: true })
+    this.#askBestSource(now)
   }
+}
+
+/** Sources that fail take turns. A joined one comes first, and then the longest list. Names break ties, so that a cold start forms one group. */
+function compareSources(first: Greeting, second: Greeting): number {
+  const [one, other] = [first.reply as Reply, second.reply as Reply]
+  return first.failures - second.failures || Number(other.hasJoined) - Number(one.hasJoined) || other.digest.count - one.digest.count || compareNames(one.sender, other.sender)
 }

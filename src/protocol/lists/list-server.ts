@@ -3,7 +3,7 @@
  *
  * ```
  * A -> hello      nonce; padded, so that the answer is smaller
- * B -> challenge  nonce, cookie = keyed hash of (epoch, address, nonce), digest
+ * B -> challenge  nonce, cookie = keyed hash of (epoch, address, nonce), digest, whether B has joined
  * A -> want       nonce, cookie, after which name, credit in pages
  * B -> page       x credit: after which name, through which name, the claims between; `last` at the end
  * ```
@@ -24,9 +24,9 @@ import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { hashText } from '../tools/hash.ts'
-import type { Address, Claim, Codec, Cookies, Instant, Life, Message } from '../types.ts'
+import type { Address, Claim, Codec, Cookies, Digest, Instant, Life, Message } from '../types.ts'
 import { ComparisonServer, type EncodeEntry } from './comparison-server.ts'
-import { type Compare, type Page, REQUEST_ATTEMPTS, type Want } from './session.ts'
+import { type Compare, type Page, REQUEST_ATTEMPTS, saysJoined, type Want } from './session.ts'
 
 type Hello = Extract<Message, { kind: 'hello' }>
 
@@ -54,13 +54,16 @@ export type Service = 'given' | 'cookie' | 'repeated' | 'busy'
 /** A page says after and through which name it goes; room for the longest name is kept free. */
 const THROUGH_RESERVE = 98
 
+const EMPTY_DIGEST: Digest = { sum: 0, count: 0, quietMs: 0 }
+
 export interface ListServerParts {
   readonly members: MemberTable
   readonly codec: Codec
   readonly cookies: Cookies
   readonly writer: PacketWriter
   readonly outbox: Outbox
-  readonly memberRules: Pick<MemberRules, 'self'>
+  readonly memberRules: Pick<MemberRules, 'self' | 'observes'>
+  readonly join: { readonly hasJoined: boolean }
   readonly detector: { readonly conflict: { runningPredecessor(now: Instant): Claim | undefined } }
 }
 
@@ -82,10 +85,14 @@ export class ListServer {
     return members.peers.length === 0 && !saysLiving(memberRules.self)
   }
 
-  hello(message: Hello, from: Address, now: Instant): void {
-    const { cookies, members, writer } = this.#parts
-    const cookie = cookies.bake(from, message.nonce, now)
-    writer.bare(from, { kind: 'challenge', nonce: message.nonce, cookie, digest: members.digest(now), seen: from })
+  hello({ nonce, purpose }: Hello, from: Address, now: Instant): void {
+    const { cookies, members, memberRules, join, writer } = this.#parts
+    const challenge = { kind: 'challenge', nonce, cookie: cookies.bake(from, nonce, now), digest: members.digest(now), seen: from } as const
+    if (purpose === 'repair') return writer.bare(from, challenge)
+    // An observer's digest still counts the members that it has removed by its own verdict.
+    if (memberRules.observes && !members.peers.some(({ isListed }) => isListed)) return writer.bare(from, { ...challenge, digest: EMPTY_DIGEST })
+    const { hasJoined } = join
+    writer.bare(from, hasJoined === saysJoined(challenge) ? challenge : { ...challenge, hasJoined })
   }
 
   compare(message: Compare, from: Address, now: Instant): Service {
@@ -123,11 +130,17 @@ export class ListServer {
     return 'given'
   }
 
-  /** A waiting successor serves its predecessor's claim. The asker would spread its own, and so replace a running member (N4). */
+  /**
+   * A waiting successor serves its predecessor's claim. The asker would spread its own, and so replace a running member (N4).
+   * An observer's verdicts change no claim, so it serves a living one only if it lists that member (R7).
+   */
   #encoder(now: Instant): EncodeEntry {
-    const { codec, detector } = this.#parts
+    const { codec, detector, memberRules } = this.#parts
     const claim = detector.conflict.runningPredecessor(now)
-    return (entry) => codec.encodeUpdate(entry.name === claim?.name ? { claim, accuser: undefined, refused: false } : entry)
+    return (entry) => {
+      if (memberRules.observes && !entry.isListed && saysLiving(entry.claim)) return undefined
+      return codec.encodeUpdate(entry.name === claim?.name ? { claim, accuser: undefined, refused: false } : entry)
+    }
   }
 
   /** An asker whose name is held as gone must hear of it, or it would speak below its own tombstone for ever. */
@@ -162,6 +175,7 @@ export class ListServer {
       const next = queued.shift() ?? (rest.next().value as Entry | undefined)
       if (next === undefined) break
       const bytes = encode(next)
+      if (bytes === undefined) continue
       if (bytes.length > room) {
         const message: Page = { ...empty, through }
         return { message, packet: { sender, message, updates }, over: [next, ...queued] }

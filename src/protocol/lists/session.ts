@@ -7,10 +7,16 @@ import type { Entry } from '../members/table.ts'
 import type { Settings } from '../settings/settings.ts'
 import { type Address, type Codec, CREDIT_LIMIT, type Instant, later, type Message, type Nonce, type Purpose, type Update } from '../types.ts'
 
+export type Challenge = Extract<Message, { kind: 'challenge' }>
 export type Want = Extract<Message, { kind: 'want' }>
 export type Page = Extract<Message, { kind: 'page' }>
 export type Compare = Extract<Message, { kind: 'compare' }>
 export type Compared = Extract<Message, { kind: 'compared' }>
+
+/** Whether a challenge's sender has joined a cluster (R1). Unless it says otherwise, one that lists a peer has. */
+export function saysJoined({ hasJoined, digest }: Pick<Challenge, 'hasJoined' | 'digest'>): boolean {
+  return hasJoined ?? digest.count > 1
+}
 
 /** The member at the other end. Its answers repeat the nonce; requests show it the cookie. */
 export interface Partner {

@@ -164,6 +164,11 @@ export class SeedLookUps {
     return this.#askedForRounds !== undefined
   }
 
+  /** The function or a lookup has not answered yet. */
+  get isPending(): boolean {
+    return this.isAsking || this.#lookUps.some(({ pending }) => pending)
+  }
+
   /** Its last call has failed, or has not answered for a long time. */
   get isFunctionFailing(): boolean {
     return this.#sourceFailure !== undefined

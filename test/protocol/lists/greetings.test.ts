@@ -44,6 +44,7 @@ function rig(): Rig {
 }
 
 const [B, C] = [addressOf('b'), addressOf('c')]
+const ONE_MEMBER: Digest = { ...NO_DIGEST, count: 1 }
 const COOKIE = new Uint8Array(16).fill(3)
 
 function greet(table: Rig, nowMs: number, ...addresses: readonly Address[]): readonly Hello[] {
@@ -52,12 +53,12 @@ function greet(table: Rig, nowMs: number, ...addresses: readonly Address[]): rea
 }
 
 /** The answer to a hello. */
-function challenge(table: Rig, hello: Hello | undefined, nowMs: number, digest: Digest = NO_DIGEST): boolean {
+function challenge(table: Rig, hello: Hello | undefined, nowMs: number, digest: Digest = ONE_MEMBER): boolean {
   return challengeOn(table, hello?.message.nonce as Nonce, nowMs, digest)
 }
 
-function challengeOn(table: Rig, nonce: Nonce, nowMs: number, digest: Digest = NO_DIGEST): boolean {
-  return table.greetings.challenged({ kind: 'challenge', nonce, cookie: COOKIE, digest }, claim('x'), at(nowMs))
+function challengeOn(table: Rig, nonce: Nonce, nowMs: number, digest: Digest = ONE_MEMBER): boolean {
+  return table.greetings.challenged({ kind: 'challenge', nonce, cookie: COOKIE, digest, hasJoined: true }, claim('x'), at(nowMs))
 }
 
 /** The whole list of a source, of one name, in one page; to who compares, that there is nobody else. */
@@ -75,6 +76,77 @@ function looksUpSeeds(table: Rig, nowMs: number): boolean {
   challenge(table, greet(table, nowMs, addressOf('x'))[0], nowMs, table.members.digest(at(nowMs)))
   return true
 }
+
+describe('R1 A seed that has not joined', () => {
+  const reply = (table, hello, nowMs, count, hasJoined) =>
+    table.greetings.challenged({ kind: 'challenge', nonce: hello.message.nonce, cookie: COOKIE, digest: { ...NO_DIGEST, count }, hasJoined }, claim('x'), at(nowMs))
+  const sources = (table, nowMs) => table.wants(nowMs).map(({ to }) => to)
+
+  it.each([[1, undefined, []], [2, undefined, [B]], [1, true, [B]], [9, false, []]])('is told by a count of %i and hasJoined %s', (count, hasJoined, asked) => {
+    const table = rig()
+    reply(table, greet(table, 0, B, C)[0], 1, count, hasJoined)
+    expect(sources(table, 1)).toEqual(asked)
+  })
+
+  it('gives its list once all have replied, if it is the longest', () => {
+    const table = rig()
+    greet(table, 0, B, C).forEach((hello, index) => reply(table, hello, 1, 1 + index, false))
+    expect(sources(table, 1)).toEqual([C])
+  })
+
+  it('gives it only when no lookup is in progress', () => {
+    const table = rig()
+    table.greetings.greet([B], at(0), [], true)
+    reply(table, table.hellos()[0], 1, 1, false)
+    expect(sources(table, 100)).toEqual([])
+    greet(table, 101, B)
+    expect(sources(table, 101)).toEqual([B])
+  })
+
+  it('gives way to a joined seed that replies after the timeout', () => {
+    const table = rig()
+    const [toB, toC] = greet(table, 0, B, C)
+    reply(table, toB, 1, 1, false)
+    table.greetings.judge(at(251), at(251))
+    expect(sources(table, 251)).toEqual([B])
+    reply(table, toC, 252, 2, true)
+    expect(sources(table, 252)).toEqual([C])
+  })
+
+  it('gives its list if the joined seeds reply but send none', () => {
+    const table = rig()
+    const D = addressOf('d')
+    const asked = []
+    table.greetings.greet([B, C, D], at(0))
+    for (let nowMs = 0; nowMs < 3500; nowMs += 10) {
+      table.greetings.duties(at(nowMs))
+      const sent = table.sent()
+      asked.push(...ofKind(sent, 'want').map(({ to }) => to))
+      for (const hello of ofKind(sent, 'hello')) reply(table, hello, nowMs, 5, hello.to !== D)
+    }
+    expect([...new Set(asked)]).toEqual([B, C, D])
+    expect(asked.filter((to) => to === D).length).toBeGreaterThan(1)
+  })
+
+  it('does not replace a joined seed’s list while the name is being settled', () => {
+    const table = rig()
+    const [toB, toC] = greet(table, 0, B, C)
+    reply(table, toB, 1, 2, true)
+    giveList(table, table.wants(1)[0], 2)
+    reply(table, toC, 3, 1, false)
+    expect(sources(table, 3)).toEqual([])
+  })
+})
+
+describe('R1 An empty list', () => {
+  it('is no join, and its source is greeted again after the usual wait', () => {
+    const table = rig()
+    challenge(table, greet(table, 0, B)[0], 1)
+    const { nonce } = table.wants(1)[0].message
+    table.greetings.page({ kind: 'page', nonce, after: '', through: '', last: true }, [], 'x', at(2))
+    expect([table.lists, table.hellos(249), table.hellos(250).map(({ to }) => to)]).toEqual([[], [], [B]])
+  })
+})
 
 describe('Seeds', () => {
   it('R1 are to be looked up at once, then each 2.5 s until the list is in', () => {

@@ -29,11 +29,11 @@ interface PageSeen {
 
 const ASKER = claim('z')
 
-function rig(options: { readonly self?: Claim } = {}): Rig {
+function rig(options: { readonly self?: Claim; readonly hasJoined?: boolean } = {}): Rig {
   const table = tables(options)
   const { members, writer, outbox } = table
   const cookies = new HmacCookies({ secret: new Uint8Array(16) })
-  const server = new ListServer({ members, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
+  const server = new ListServer({ members, join: { hasJoined: options.hasJoined ?? true }, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
   const want = (change: Partial<Want> = {}): Want => ({
     kind: 'want', nonce: nonce(1), cookie: cookies.bake(STRANGE, nonce(1), at(0)), after: '', credit: 32, ...change,
   })
@@ -59,6 +59,19 @@ function said(pages: readonly PageSeen[] | undefined): readonly string[] {
 }
 
 describe('A2 A member that says hello', () => {
+  it.each([
+    ['join', 0, true, true],
+    ['join', 0, false, undefined],
+    ['join', 3, true, undefined],
+    ['observe', 3, false, false],
+    ['repair', 0, true, undefined],
+  ])('R1 is told whether the seed has joined only where the count misleads: %s, %i peers, %s', (purpose, peers, hasJoined, told) => {
+    const table = rig({ hasJoined })
+    crowd(table, peers)
+    table.server.hello({ kind: 'hello', nonce: nonce(7), purpose }, STRANGE, at(100))
+    expect(ofKind(table.sent(), 'challenge').map(({ message }) => message.hasJoined)).toEqual([told])
+  })
+
   it('gets a challenge and nothing else, smaller than the hello itself', () => {
     const table = rig()
     crowd(table, 3)
