@@ -18,6 +18,9 @@ export const UPLINK_FIELDS: Fields = {
 
 const QUEUE_BYTES = 1_500_000
 
+/** What was in flight at the former rate is acked within this time on a LAN, and as much again is sent in its place. */
+const FALL_MS = 25
+
 /** How long a packet waits, in milliseconds. Infinity if it is dropped. */
 export interface UplinkDelay {
   readonly ms: number
@@ -30,20 +33,32 @@ export const NO_DELAY: UplinkDelay = { ms: 0, withoutStreamsMs: 0 }
 export class Uplink {
   readonly #queue: Bottleneck
   readonly #withoutStreams: Bottleneck
+  readonly #bytesPerSecond: number
+  #fellAtMs = -Infinity
+  #fallBacklogEndsAtMs = -Infinity
 
   constructor(bytesPerSecond: number, queueBytes: number = QUEUE_BYTES) {
+    this.#bytesPerSecond = bytesPerSecond
     this.#queue = new Bottleneck(bytesPerSecond, queueBytes)
     this.#withoutStreams = new Bottleneck(bytesPerSecond, queueBytes)
   }
 
-  get emptyAtMs(): number {
-    return this.#queue.emptyAtMs
+  /** When the packets have left that were queued as the rate fell, before the sender could notice. Later ones do not move it. */
+  get fallBacklogEndsAtMs(): number {
+    return this.#fallBacklogEndsAtMs
+  }
+
+  /** This uplink takes the place of another. */
+  succeed(former: Uplink, nowMs: number): void {
+    if (this.#bytesPerSecond < former.#bytesPerSecond) this.#fellAtMs = nowMs
   }
 
   enter(length: number, isStream: boolean, nowMs: number): UplinkDelay {
     const bytes = length + HEADERS_BYTES
+    const ms = this.#queue.enter(bytes, nowMs) ?? Infinity
+    if (nowMs < this.#fellAtMs + FALL_MS) this.#fallBacklogEndsAtMs = this.#queue.emptyAtMs
     return {
-      ms: this.#queue.enter(bytes, nowMs) ?? Infinity,
+      ms,
       withoutStreamsMs: isStream ? 0 : (this.#withoutStreams.enter(bytes, nowMs) ?? Infinity),
     }
   }

@@ -185,7 +185,8 @@ describe('V3 Introductions send an unvalidated address at most three times the b
     for (const { address } of forged) await victim.bind({ ...address, unref: false }, { datagram, trouble: () => {} })
     seed.whenCaught = ({ packet: { message }, from }) => {
       const { kind, nonce } = message
-      if (kind === 'hello') seed.send(from, { kind: 'challenge', nonce, cookie: new Uint8Array(16), digest: { ...NO_DIGEST, count: 2 } })
+      if (kind === 'hello')
+        seed.send(from, { kind: 'challenge', nonce, cookie: new Uint8Array(16), digest: { ...NO_DIGEST, count: 2 } })
       if (kind !== 'want' || sent > 0) return
       const page = { kind: 'page', nonce, after: '', through: forged.at(-1).name, last: true }
       sent = seed.send(from, page, ...forged.map(plain))

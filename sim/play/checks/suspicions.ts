@@ -12,8 +12,8 @@ interface Accusation {
   /** The highest of it and its repeats. */
   incarnation: number
   /**
-   * Until then, an accusation is a repeat: its probe began while a refutation still waited in the accused's uplink.
-   * A peer ahead of that queue spreads the refutation sooner, and then the same queue delays the next ack.
+   * Until then, an accusation is a repeat: its probe began behind the backlog from a fall of the uplink's rate.
+   * A peer ahead of that uplink spreads the refutation at once, and then the same backlog delays the next ack.
    */
   readonly untilMs: number
 }
@@ -49,7 +49,7 @@ export class FalseSuspicions<S, M> {
       latest.incarnation = Math.max(latest.incarnation, incarnation)
       return
     }
-    const untilMs = this.#sim.uplinkEmptyAtMs(life.host) + life.settings.probeIntervalMs
+    const untilMs = this.#sim.fallBacklogEndsAtMs(life.host) + life.settings.probeIntervalMs
     this.#latest.set(instance, { incarnation, untilMs })
     this.#counted.push(`${name} by ${observer} at ${now.toFixed(3)} ms`)
   }

@@ -17,6 +17,50 @@ const UNBOUNDED = mutant<typeof Window>(
   }),
 )
 
+const enlarged = (factor: number) =>
+  mutant<typeof Window>(
+    `the shared window is ${factor} times too large`,
+    '../../../src/layers/streams/shared-window.ts',
+    ({ SharedWindow }) => ({
+      SharedWindow: class<Stream> extends SharedWindow<Stream> {
+        override get size(): number {
+          return factor * super.size
+        }
+      },
+    }),
+  )
+
+async function played(scenario: Scenario) {
+  return (await import('../../../sim/play/play.ts')).play(scenario)
+}
+
+// The flood fills the uplink's queue itself, so that queue must not excuse the accusations.
+it.each([16, 32])('blameless catches a window that is %i times too large on a constant uplink', async (factor) => {
+  const scenarios = [1, 2, 3].map((seed) => ({
+    seed,
+    members: 10,
+    warm: true,
+    settings: { profile: 'fast' },
+    internal: { falseSuspicionsAtMost: 1, site: ['m0', 'm1'] },
+    steps: [
+      { atMs: 300, do: 'network', uplink: 'm0', options: { bytesPerSecond: 1_500_000 } },
+      {
+        atMs: 300,
+        do: 'publish',
+        host: 'm0',
+        count: 1,
+        bytes: 8000,
+        fanOut: { via: 'publish', forMs: 1500, everyMs: 5 },
+      },
+    ],
+  }))
+  expect((await played(scenarios[0])).outcome).toEqual({ ok: true })
+  await withMutant(enlarged(factor), async () => {
+    for (const scenario of scenarios)
+      expect((await played(scenario)).outcome).toMatchObject({ ok: false, checker: 'blameless' })
+  })
+})
+
 // These use send(), because the backpressure of publish() alone reduces both faults to suspicions.
 const period = { atMs: 1000, host: 'm0' }
 const fanOut = { via: 'send', forMs: 20_000, everyMs: 100 } as const
@@ -38,9 +82,11 @@ it.each<[title: string, members: number, ...steps: Step[]]>(
   ]),
 )('blameless catches an unbounded window with %s', async (_title, members, ...steps) => {
   const scenario: Scenario = { seed: 1, members, warm: true, steps }
-  const played = async () => (await import('../../../sim/play/play.ts')).play(scenario)
-  const { outcome, stats } = await played()
+  const { outcome, stats } = await played(scenario)
   expect(outcome).toEqual({ ok: true })
   expect(stats.membership.leaves.failed).toBe(0)
-  expect((await withMutant(UNBOUNDED, played)).outcome).toMatchObject({ ok: false, checker: 'blameless' })
+  expect((await withMutant(UNBOUNDED, () => played(scenario))).outcome).toMatchObject({
+    ok: false,
+    checker: 'blameless',
+  })
 })
