@@ -3,6 +3,7 @@ import type { Band } from './bands.ts'
 import { MEASURES } from './causes.ts'
 import { Doubts } from './doubts.ts'
 import { countBy, type Event, isAboutProcess, KIND } from './events.ts'
+import { type FailureHistory, Failures } from './failures.ts'
 import { type Loss, type Reaction, Removals, type RowReaction } from './removals.ts'
 import { factAt, type Run, Views } from './views.ts'
 
@@ -33,11 +34,17 @@ export interface Detection extends Reaction {
   readonly laggards: readonly number[]
   readonly rows: readonly RowReaction[]
   readonly verdicts: readonly Verdict[]
+  /** The first of the failures among `verdicts`. */
+  readonly firstFailure: Event | undefined
+  /** Defined if some had declared its members failed before it began, and did not list them then. */
+  readonly earlier: { readonly verdicts: readonly Verdict[]; readonly first: Event } | undefined
+  /** These two are about its members in the whole run. */
+  readonly failureHistory: FailureHistory
+  readonly wasEverListed: boolean
   /** Defined unless it is the end of a member. */
   readonly doubts?: {
     readonly suspicion: Event | undefined
     readonly indirect: Event | undefined
-    readonly failure: Event | undefined
     readonly omitsEnded: boolean
     /** Whether another fault may have caused a failure. */
     readonly isAmbiguous: boolean
@@ -65,10 +72,10 @@ export function detectionsOf(run: MeasuredRun): readonly Detection[] {
     ({ cause, leaveMs }) => MEASURES[cause].follows !== undefined && leaveMs === undefined,
   )
   const isEnd = ({ cause }: Band): boolean => MEASURES[cause].follows === 'removal'
-  const watched: Watched[] = []
+  const watched: (Watched & { readonly earlier: readonly Event[] })[] = []
   for (const [fromMs, begun] of Map.groupBy(faults, (band) => band.fromMs)) {
     const add = (one: Watched): void => {
-      watched.push(one)
+      watched.push({ ...one, earlier: watchers.failures.standing(subjectsOf(one.bands) ?? []) })
       watchers.add(one, fromMs)
     }
     watchers.advance(fromMs - INSTANT_MS)
@@ -86,15 +93,25 @@ export function detectionsOf(run: MeasuredRun): readonly Detection[] {
   watchers.advance(Infinity)
   const indexes = new Map(run.bands.map((band, index) => [band, index]))
   const overlaps = overlapCounter(faults.filter((band) => !isEnd(band)))
-  return watched.map((one) => ({
+  return watched.map(({ earlier, ...one }) => ({
     bands: one.bands.map((band) => indexes.get(band) as number),
+    earlier: earlier[0] && { verdicts: verdictsOf('failed', earlier), first: earlier[0] },
+    failureHistory: watchers.failures.historyOf(subjectsOf(one.bands)),
+    wasEverListed: watchers.failures.wasListed(subjectsOf(one.bands) ?? []),
     ...resultOf(one, run.endMs, overlaps),
   }))
+}
+
+/** The members that a line about these bands follows. Undefined for all. */
+function subjectsOf(bands: readonly Band[]): readonly number[] | undefined {
+  if (bands.length > 1 || bands.some(({ cause }) => MEASURES[cause].follows === 'all')) return undefined
+  return [...new Set(bands.flatMap(({ hosts, named }) => [...hosts, ...named]))]
 }
 
 /** Passes each event to those that follow its subject. */
 class Watchers {
   readonly views: Views
+  readonly failures = new Failures()
   readonly #events: readonly Event[]
   readonly #all = new Set<Removals | Doubts>()
   /** By subject. Undefined is the key of those that follow all members. */
@@ -126,6 +143,7 @@ class Watchers {
     ) {
       if (isAboutProcess(event.kind)) this.#pass(event, this.#all)
       else for (const key of [undefined, event.subject]) this.#pass(event, this.#of(key))
+      this.failures.apply(event, views)
       views.step()
     }
     this.#nowMs = Math.max(this.#nowMs, ms)
@@ -180,7 +198,7 @@ function resultOf(
   { bands, loss, removals, doubts }: Watched,
   endMs: number,
   overlaps: (fromMs: number, toMs: number) => number,
-): Omit<Detection, 'bands'> {
+): Omit<Detection, 'bands' | 'earlier' | 'failureHistory' | 'wasEverListed'> {
   const { fromMs, toMs: faultEndMs, kind } = bands[0] as Band
   const { first, goneMs } = removals?.reaction ?? { first: undefined, goneMs: undefined }
   const events = doubts?.failures ?? removals?.events ?? []
@@ -193,6 +211,7 @@ function resultOf(
     first,
     goneMs,
     laggards,
+    firstFailure: events.find((event) => event.kind === KIND.failed),
     hasLoss: removals?.wasListed === true,
     rows: removals?.rows(endMs) ?? [],
     verdicts: (['left', 'failed', 'replaced'] as const).flatMap((reason) => verdictsOf(reason, events)),
@@ -204,7 +223,6 @@ function resultOf(
     doubts: {
       suspicion: doubts.firstSuspicion,
       indirect: doubts.firstIndirect,
-      failure: events[0],
       omitsEnded: doubts.omitsEnded,
       isAmbiguous: unexplained !== undefined && overlaps(fromMs, unexplained.atMs) > bands.length,
     },

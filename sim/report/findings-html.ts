@@ -6,10 +6,13 @@ import { KIND } from './events.ts'
 import type { Picture } from './picture.ts'
 import type { Recovery } from './recoveries.ts'
 import { escaped } from './svg.ts'
+import { vacanciesOf, type Vacancy } from './vacancies.ts'
 import { durationText, hostsText, timeText } from './words.ts'
 
 /** A longer list starts closed. */
 const MOST_OPEN = 12
+/** Of the times without a lease's holder, the longest. The list of events has them all. */
+const MOST_VACANCIES = 8
 /** Names or ranges in one enumeration. */
 const MOST_NAMES = 8
 
@@ -26,20 +29,29 @@ const REMOVALS: Readonly<Record<Verdict['reason'], readonly [verb: string, state
   replaced: ['marked', 'as replaced'],
 }
 
+interface Line {
+  readonly title: string
+  readonly text: string
+}
+
 /** From `fullMs` on, the history lacks events. */
 export function findingsHtml(picture: Picture, fullMs: number): string {
-  const entries = [
+  const reactions = [
     ...picture.detections.map((one) => ({ ...one, ...new Finding(one, picture).line })),
     ...(picture.memberCount === 0 ? [] : picture.recoveries).map((one) => ({
       ...one,
       title: `${ENDINGS[one.kind]} (${one.labels.join('; ')})`,
       text: recoveryText(one),
     })),
-  ].sort((one, other) => one.fromMs - other.fromMs)
+  ].map((one) => (one.toMs < fullMs ? one : { ...one, text: 'The changes of this time are missing from the report.' }))
+  const vacancies = vacanciesOf(picture.terms, picture.endMs)
+    .toSorted((one, other) => other.toMs - other.fromMs - (one.toMs - one.fromMs))
+    .slice(0, MOST_VACANCIES)
+    .map((one) => ({ ...one, ...vacancyLine(one, picture) }))
+  const entries = [...reactions, ...vacancies].sort((one, other) => one.fromMs - other.fromMs)
   if (entries.length === 0) return ''
   const rows = entries.map(({ fromMs, toMs, title, text }) => {
-    const known = toMs < fullMs ? text : 'The changes of this time are missing from the report.'
-    return `<button data-from="${fromMs}" data-to="${toMs}"><time>${timeText(fromMs)}</time> <span><b>${escaped(title)}.</b> ${escaped(known)}</span></button>`
+    return `<button data-from="${fromMs}" data-to="${toMs}"><time>${timeText(fromMs)}</time> <span><b>${escaped(title)}.</b> ${escaped(text)}</span></button>`
   })
   const open = entries.length <= MOST_OPEN ? ' open' : ''
   return `<details id="findings"${open}><summary>Detection and recovery: click a line to zoom in</summary>${rows.join('\n')}</details>`
@@ -59,13 +71,19 @@ class Finding {
     this.#band = this.#bands[0] as Band
   }
 
-  get line(): { readonly title: string; readonly text: string } {
+  get line(): Line {
     const { hasLoss, doubts, verdicts } = this.#detection
+    const sentencesOf = (wanted: Verdict['reason']): readonly string[] =>
+      verdicts.filter(({ reason }) => reason === wanted).map((verdict) => `${this.#verdict(verdict)}.`)
     const sentences = [
       this.#course(),
+      this.#earlier(),
       hasLoss ? this.#detector() : this.#firstDoubts(),
-      ...verdicts.map((verdict) => this.#verdict(verdict)),
-      verdicts.some(({ reason }) => reason === 'failed') ? this.#firstFailure() : this.#noFailure(),
+      ...sentencesOf('left'),
+      ...sentencesOf('failed'),
+      this.#firstFailure(),
+      ...sentencesOf('replaced'),
+      this.#noFailure(),
       doubts?.isAmbiguous === true ? 'Other faults were active too.' : '',
       hasLoss ? this.#completion() : '',
     ]
@@ -115,29 +133,52 @@ class Finding {
       .join(' ')
   }
 
-  #verdict({ reason, observers, subjects, isComplete }: Verdict): string {
+  #verdict({ reason, observers, subjects, isComplete }: Verdict, isEarlier = false): string {
     const [verb, state] = REMOVALS[reason]
     const [who, whom] = [this.#names(observers), this.#names(subjects)]
-    return isComplete ? `${who} ${verb} ${whom} ${state}.` : `Each of ${whom} was ${verb} ${state} by some of ${who}.`
+    if (isComplete) return `${who} ${isEarlier ? 'had already ' : ''}${verb} ${whom} ${state}`
+    return `Each of ${whom} ${isEarlier ? 'had already been' : 'was'} ${verb} ${state} by some of ${who}`
+  }
+
+  #earlier(): string {
+    const { earlier, verdicts } = this.#detection
+    if (earlier === undefined) return ''
+    const observers = new Set(earlier.verdicts.flatMap((verdict) => verdict.observers))
+    const who = observers.size === 1 ? '' : `, first ${this.#names([earlier.first.observer])}`
+    const clauses = earlier.verdicts.map((verdict) => this.#verdict(verdict, true))
+    const sentence = `${clauses.join(', and ')}${who} at ${timeText(earlier.first.atMs)}.`
+    const hasListedAgain = verdicts.some((verdict) => verdict.observers.some((observer) => observers.has(observer)))
+    if (this.#band.leave === undefined || hasListedAgain) return sentence
+    return `${sentence} So ${observers.size === 1 ? 'it' : 'they'} did not see the leave.`
   }
 
   #firstFailure(): string {
-    const { hasLoss, doubts } = this.#detection
-    if (hasLoss || doubts?.failure === undefined) return ''
-    return `The first removal came after ${this.#since(doubts.failure.atMs)}.`
+    const { firstFailure, verdicts } = this.#detection
+    if (firstFailure === undefined) return ''
+    const { observer, subject, atMs } = firstFailure
+    const failures = verdicts.filter(({ reason }) => reason === 'failed')
+    if (failures.flatMap(({ observers, subjects }) => [...observers, ...subjects]).length === 2)
+      return `That was after ${this.#since(atMs)}.`
+    return `Of these, ${this.#names([observer])} was first: it declared ${this.#names([subject])} failed after ${this.#since(atMs)}.`
   }
 
+  /** It denies a failure outright only if the whole run has none. */
   #noFailure(): string {
-    const { hasLoss, doubts } = this.#detection
+    const { hasLoss, doubts, firstFailure, earlier, failureHistory, wasEverListed } = this.#detection
     const { memberless, memberCount } = this.#picture
-    const omitsEnded = doubts?.omitsEnded === true
-    if (memberCount === 0) return ''
-    if (doubts === undefined && !hasLoss) return `No member listed ${this.#anyOf(this.#band.hosts)}.`
-    if (MEASURES[this.#band.cause].follows === 'all' || (doubts !== undefined && hasLoss))
-      return `No ${omitsEnded ? 'running ' : ''}member was declared failed.`
+    if (memberCount === 0 || firstFailure !== undefined || earlier !== undefined) return ''
+    if (doubts === undefined && !hasLoss)
+      return `No member listed ${this.#anyOf(this.#band.hosts)}${wasEverListed ? ' at that time' : ''}.`
+    const isOutright = failureHistory === 'never' || (failureHistory === 'only-ended' && doubts !== undefined)
+    const omitsEnded = isOutright ? failureHistory === 'only-ended' : doubts?.omitsEnded === true
+    if (MEASURES[this.#band.cause].follows === 'all' || this.#bands.length > 1) {
+      const member = omitsEnded ? 'running member' : 'member'
+      return isOutright ? `No ${member} was declared failed.` : `This led nobody to declare a ${member} failed.`
+    }
     const members = this.#band.named.filter((host) => !memberless.includes(host))
     if (members.length === 0) return `No member ran on ${this.#anyOf(this.#band.named)}.`
-    return `Nobody declared ${this.#anyOf(members)} failed${omitsEnded ? ' while it ran' : ''}.`
+    const verb = isOutright ? 'Nobody declared' : 'This led nobody to declare'
+    return `${verb} ${this.#anyOf(members)} failed${omitsEnded ? ' while it ran' : ''}.`
   }
 
   #completion(): string {
@@ -164,6 +205,15 @@ class Finding {
 
   #anyOf(hosts: readonly number[]): string {
     return hosts.length > 2 ? `any of ${this.#names(hosts)}` : hosts.map((host) => this.#names([host])).join(' or ')
+  }
+}
+
+function vacancyLine({ lease, fromMs, toMs, previous, next }: Vacancy, { hosts }: Picture): Line {
+  const start = `${hosts[previous.host]?.name} lost it (${previous.end?.reason})`
+  const end = next === undefined ? 'the run ended' : `${hosts[next.host]?.name} gained it at ${timeText(toMs)}`
+  return {
+    title: `Lease ${JSON.stringify(lease)} had no holder for ${durationText(toMs - fromMs)}`,
+    text: `That was from when ${start} until ${end}.`,
   }
 }
 

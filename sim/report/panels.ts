@@ -49,10 +49,10 @@ export function panelsOf(
       4,
     )
   const headings = panels.map((panel) => {
-    const observers = panel.filter((host) => shown.some((period) => uptime.ranDuring(host, period)))
-    const survivors = observers.filter((host) => uptime.ranAt(host, lastMs) || uptime.ranAt(host, endMs))
-    if (survivors.length === 0) return `What ${named(observers)} saw before ending`
-    return `What ${named(survivors)} ${survivors.length === 1 ? 'sees' : 'see'}`
+    const observers = panel.filter((host) => uptime.hadMember(host))
+    if (!observers.some((host) => uptime.ranAt(host, lastMs) || uptime.ranAt(host, endMs)))
+      return `What ${named(observers)} saw before ending`
+    return `What ${named(observers)} ${observers.length === 1 ? 'sees' : 'see'}`
   })
   return { panels, headings }
 }

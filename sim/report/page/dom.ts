@@ -49,6 +49,7 @@ export interface Element extends Target {
   readonly checked: boolean
   readonly scrollHeight: number
   readonly clientWidth: number
+  readonly clientHeight: number
   readonly offsetWidth: number
   readonly offsetHeight: number
   readonly style: Record<'left' | 'top' | 'width' | 'height' | 'transform', string> & {

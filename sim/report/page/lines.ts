@@ -13,9 +13,9 @@ export function startLines(moment: Moment, id: string): void {
   startSelection(list, moment)
 }
 
-/** The excerpts in a failure's details, which have no filters. */
-export function startExcerpts(moment: Moment): void {
-  for (const list of root.querySelectorAll('#failure .lines')) startSelection(list, moment)
+/** The lists without filters: the excerpts in a failure's details, and the application's events. */
+export function startPlainLists(moment: Moment): void {
+  for (const list of root.querySelectorAll('#failure .lines, #events .lines')) startSelection(list, moment)
 }
 
 function startFilters(list: Element, id: string): void {
@@ -40,13 +40,27 @@ function startFilters(list: Element, id: string): void {
     count.textContent = `${Math.min(matches, most)} of ${entries} shown`
     all.hidden = matches <= most
     list.hidden = false
+  }
+  const showLatest = (): void => {
+    apply(FIRST_SHOWN)
     // A failure is at the end.
     list.scrollTop = list.scrollHeight
   }
-  text.addEventListener('input', () => apply(FIRST_SHOWN))
-  for (const control of [host, problems]) control?.addEventListener('change', () => apply(FIRST_SHOWN))
-  all.addEventListener('click', () => apply(Infinity))
-  apply(FIRST_SHOWN)
+  const showEarlier = (): void => {
+    const { scrollTop, scrollHeight, clientHeight } = list
+    const { top } = list.getBoundingClientRect()
+    apply(Infinity)
+    // A reader who has scrolled keeps that place. For one at the end, the list would seem unchanged.
+    const isAtEnd = scrollTop + clientHeight >= scrollHeight - 1
+    list.scrollTop = list.scrollHeight - scrollHeight + (isAtEnd ? -clientHeight / 2 : scrollTop)
+    // The button is gone now, and in a narrow window its row too.
+    browser.scrollBy(0, list.getBoundingClientRect().top - top)
+    list.focus({ preventScroll: true })
+  }
+  text.addEventListener('input', showLatest)
+  for (const control of [host, problems]) control?.addEventListener('change', showLatest)
+  all.addEventListener('click', showEarlier)
+  showLatest()
 }
 
 function startSelection(list: Element, moment: Moment): void {

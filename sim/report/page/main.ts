@@ -1,7 +1,7 @@
 /** The entry of the script in a report's page. All that it imports runs in a browser, and so may use nothing of Node. */
 import { decodePageData } from '../page-data.ts'
 import { startKeyboard } from './keyboard.ts'
-import { startExcerpts, startLines } from './lines.ts'
+import { startLines, startPlainLists } from './lines.ts'
 import { Matrix } from './matrix.ts'
 import { Moment } from './moment.ts'
 import { startSidePanel } from './side-panel.ts'
@@ -18,7 +18,7 @@ export default async function show(packed: string): Promise<void> {
   const zoom = new Zoom(picture.scale)
   zoom.show(opening.fromMs, opening.toMs)
   for (const id of ['log', 'queries']) startLines(moment, id)
-  startExcerpts(moment)
+  startPlainLists(moment)
   startToolbar(moment, zoom)
   startKeyboard(moment, zoom, new Timeline(moment, zoom))
   new Matrix(moment)

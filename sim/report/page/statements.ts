@@ -3,6 +3,7 @@ import { countUntil, FLAG_NAMES, FLAGS } from '../events.ts'
 import type { Said } from '../history.ts'
 import type { Picture } from '../picture.ts'
 import type { Row } from '../rows.ts'
+import { vacanciesOf } from '../vacancies.ts'
 import { SEEN } from '../views.ts'
 import { timeText } from '../words.ts'
 import type { Moment } from './moment.ts'
@@ -124,10 +125,13 @@ export function cellText(moment: Moment, observer: number, subject: number): str
 export function leaseTexts(moment: Moment): readonly string[] {
   const { picture, ms } = moment
   const held = picture.terms.filter(({ fromMs, end }) => fromMs <= ms && ms < (end?.atMs ?? Infinity))
-  return held.slice(-MOST_LEASES).map(({ lease, host, token, supersededMs = Infinity }) => {
+  const holders = held.slice(-MOST_LEASES).map(({ lease, host, token, supersededMs = Infinity }) => {
     const verb = supersededMs <= ms ? 'has not noticed that it lost' : 'holds'
     return `${moment.nameOf(host)} ${verb} lease "${lease}", token ${token}`
   })
+  const vacant = vacanciesOf(picture.terms, Infinity).filter(({ fromMs, toMs }) => fromMs <= ms && ms < toMs)
+  const texts = vacant.map(({ lease, fromMs }) => `Lease "${lease}" has had no holder since ${timeText(fromMs)}`)
+  return [...holders, ...texts.slice(-MOST_LEASES)]
 }
 
 /** Something that takes time, such as a request or a stall. */

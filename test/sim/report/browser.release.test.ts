@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Chromium, LAPTOP, type Look } from './chromium.ts'
-import { failureOf, pausedHolder } from './planted.ts'
+import { failureOf, pausedHolder, vacantLease } from './planted.ts'
 
 // As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
 vi.mock('../../../sim/report/script.ts', async () => ({ PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript() }))
@@ -258,6 +258,49 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(await first()).toMatch(/line 201$/)
     await chromium.evaluate(`document.querySelector('#log-all').click()`)
     expect(await first()).toMatch(/line 1$/)
+  })
+
+  describe.each([375, 600, 900, 1000])('%i px wide, while scrolled,', (width) => {
+    async function showFlood(): Promise<void> {
+      const service = ({ log }) => { for (let line = 1; line <= 300; line++) log(`line ${line}`) }
+      await using sim = new Simulation({ seed: 1, members: 6, warm: true, service })
+      sim.at(1370, () => sim.crash('m3'))
+      await sim.run(9000)
+      await show(sim, { width, height: 400, scheme: 'light' })
+    }
+
+    it('keeps the toolbar above the side panel', async () => {
+      await showFlood()
+      for (const scroll of [`scrollBy(0, document.querySelector('#matrix').getBoundingClientRect().top + 20)`, 'scrollBy(0, 1e6)']) {
+        await chromium.evaluate(scroll)
+        expect([await chromium.visibleText('#time'), await chromium.visibleText('#zoom-reset')]).toEqual([expect.stringMatching(/ s$/), 'Whole run'])
+      }
+    })
+
+    it("keeps the reader's place and focus when it shows earlier lines", async () => {
+      await showFlood()
+      await chromium.evaluate(`{
+        window.line = document.querySelector('#log-lines > :not([hidden])')
+        line.parentNode.scrollTop = 7
+        scrollBy(0, document.querySelector('#log-all').getBoundingClientRect().top - 150)
+      }`)
+      const top = () => chromium.evaluate<number>('line.getBoundingClientRect().top')
+      const before = await top()
+      await chromium.clickOn('#log-all')
+      expect(Math.abs((await top()) - before)).toBeLessThan(2)
+      expect(await chromium.evaluate('[line.previousElementSibling.hidden, document.activeElement.id]')).toEqual([false, 'log-lines'])
+    })
+  })
+
+  it("goes to the time of a lease's event, and says that the lease has no holder", async () => {
+    const { sim, lostMs } = await vacantLease()
+    await using _ = sim
+    await show(sim)
+    await chromium.clickOn('#events summary')
+    const loss = await chromium.evaluate<number>(`[...document.querySelectorAll('#events p')].findIndex((line) => /loses lease.*no holder for/.test(line.textContent))`)
+    await chromium.clickOn(`#events p:nth-child(${loss + 1})`)
+    expect(await shownMs()).toBeCloseTo(lostMs, 2)
+    expect(await chromium.evaluate(`document.querySelector('#application').textContent`)).toContain('Lease "billing" has had no holder since')
   })
 
   it.each([

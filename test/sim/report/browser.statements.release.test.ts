@@ -9,8 +9,8 @@ import { pictureOf } from '../../../sim/report/picture.ts'
 import { sampled } from '../../../sim/report/samples.ts'
 import { IS_FULL } from '../../full.ts'
 import { Chromium, LAPTOP } from './chromium.ts'
-import { generatedRun, Lists, namesIn, sidesOf } from './oracle.ts'
-import { drainingRun } from './planted.ts'
+import { expectTrueOfWholeRun, generatedRun, Lists, namesIn, sidesOf } from './oracle.ts'
+import { drainingRun, faultAfterRemoval, LATE_FAULTS } from './planted.ts'
 
 // As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
 vi.mock('../../../sim/report/script.ts', async () => ({
@@ -87,6 +87,8 @@ async function compare(sim, truths?) {
   const rowYs = rows.map(({ y, height }) => y + height / 2)
   const moments = await chromium.evaluate<any>(`(${WALK})(${JSON.stringify(rowYs)})`)
 
+  const findings = `[...document.querySelectorAll('#findings button')].map((one) => one.textContent.replace(/\\s/g, ' '))`
+  expectTrueOfWholeRun(await chromium.evaluate(findings), sim)
   const lists = new Lists(sim)
   const visited = new Set(moments.map(({ ms }) => ms))
   expect(lists.future.filter(({ atMs }) => !visited.has(atMs))).toEqual([])
@@ -272,6 +274,16 @@ it.each(seeds(2))('The page of a generated scenario is right at every change (se
   await play(scenario, { onSimulation: (sim) => void (played = sim) })
   await compare(played)
 })
+
+it.each(Object.entries(LATE_FAULTS))(
+  'The page is right if a member that is already removed has %s',
+  async (_, fault) => {
+    await using sim = await faultAfterRemoval(['m0', 'm1'], fault)
+    await compare(sim)
+    const headings = `[...document.querySelectorAll('.plot .head')].map((one) => one.textContent).slice(0, 2)`
+    expect(await chromium.evaluate(headings)).toEqual(['What m0 and m1 see', 'What m2 to m5 see'])
+  },
+)
 
 it('The page is right at every change of a draining leave', async () => {
   await using sim = await drainingRun()

@@ -8,8 +8,8 @@ import { IS_FULL } from '../../full.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { answersNode } from '../node/hosts.ts'
 import { project } from '../node/projects.ts'
-import { generatedRun, Lists, namesIn, rounded, sidesOf } from './oracle.ts'
-import { deployment, drainingRun, findingsOf } from './planted.ts'
+import { expectTrueOfWholeRun, generatedRun, Lists, namesIn, rounded, sidesOf } from './oracle.ts'
+import { deployment, drainingRun, faultAfterRemoval, findingsOf, LATE_FAULTS, vacantLease } from './planted.ts'
 
 answersNode()
 
@@ -37,7 +37,7 @@ function expectRemovals(line, removals) {
     return namesIn(observers).names.flatMap((who) => namesIn(subjects).names.map((whom) => `${who} ${reason} ${whom}`))
   })
   expect(new Set(stated), line).toEqual(new Set(removals.map((one) => `${one.observer} ${one.reason} ${one.name}`)))
-  expect(/Nobody declared|No member was declared/.test(line), line).toBe(
+  expect(/Nobody declared|No member was declared|led nobody/.test(line), line).toBe(
     removals.every((one) => one.reason !== 'failed'),
   )
 }
@@ -190,6 +190,7 @@ it('A pause is not blamed for the removals of a later pause or crash', async () 
   await sim.run(9000)
   const [short, long, , crash] = findingsOf(sim)
   expectRemovals(short, [])
+  expect(short).toContain('This led nobody to declare m4 failed.')
   expectRemovals(
     long,
     sim.removals.filter(({ atMs }) => atMs < 20_000),
@@ -245,6 +246,41 @@ it.each([
   const removals = sim.removals.filter((one) => one.atMs > 30_000)
   expect(removals).toHaveLength(3)
   expectRemovals(lineOf(sim, 'm1 crashed'), removals)
+})
+
+describe.each([
+  [['m0', 'm1'], 'm2 to m5'],
+  [['m1'], 'm0 and m2 to m5'],
+])('A member of the side %j, which the others have removed,', (side, others) => {
+  it.each(Object.entries(LATE_FAULTS))('is said to have been declared failed when it has %s', async (title, fault) => {
+    await using sim = await faultAfterRemoval(side, fault)
+    const line = lineOf(sim, `m1 ${title}`)
+    expect(line).toContain(`${others} had already declared m1 failed, first m`)
+    expect(line.includes('So they did not see the leave.')).toBe(title === 'left')
+    expect(line).not.toMatch(/Nobody|No member/)
+    expectTrueOfWholeRun(findingsOf(sim), sim)
+  })
+})
+
+it('A host that vanishes has a line that says who declared it failed first', async () => {
+  await using sim = observed({ seed: 1, members: 6, warm: true })
+  await sim.run(1370)
+  sim.vanish('m0')
+  await sim.run(20_000)
+  const [{ observer, atMs }] = sim.removals
+  expect(lineOf(sim, 'm0 vanished')).toContain(
+    `m1 to m5 declared m0 failed. Of these, ${observer} was first: it declared m0 failed after ${duration(atMs - 1370)}.`,
+  )
+})
+
+it("Each time without a lease's holder has a line", async () => {
+  const { sim, first, second, lostMs, gainedMs } = await vacantLease()
+  await using _ = sim
+  const lines = findingsOf(sim).filter((line) => line.includes('Lease'))
+  expect(lines.map((line) => line.replaceAll('&#34;', '"').replace(/ \(.*\)/, ''))).toEqual([
+    `${seconds(lostMs)} s Lease "billing" had no holder for ${duration(gainedMs - lostMs)}. That was from when ${first} lost it until ${second} gained it at ${seconds(gainedMs)} s.`,
+    `${seconds(gainedMs + 1370)} s Lease "billing" had no holder for 2.0 s. That was from when ${second} lost it until the run ended.`,
+  ])
 })
 
 it('A host that is down from the beginning has a line', async () => {
@@ -328,5 +364,6 @@ it.each(Array.from({ length: IS_FULL ? 60 : 12 }, (_, index) => [index < 11 ? 5 
     const { sim, truths } = await generatedRun(seed, members, 14)
     await using _ = sim
     compareDelays(findingsOf(sim), sim, truths)
+    expectTrueOfWholeRun(findingsOf(sim), sim)
   },
 )

@@ -23,8 +23,8 @@ describe('A report', () => {
 
   it.each([
     { side: ['m3'], crashMs: 1000, headings: ['What the members see of one another'] },
-    { side: ['m2', 'm3'], crashMs: 1000, headings: ['What m0 and m1 see', 'What m2 sees'] },
-    { side: ['m2', 'm3'], crashMs: 6000, headings: ['What m0 and m1 see', 'What m2 sees'] },
+    { side: ['m2', 'm3'], crashMs: 1000, headings: ['What m0 and m1 see', 'What m2 and m3 see'] },
+    { side: ['m2', 'm3'], crashMs: 6000, headings: ['What m0 and m1 see', 'What m2 and m3 see'] },
     { side: ['m3'], crashMs: 6000, headings: ['What m0 to m2 see', 'What m3 saw before ending'] },
   ])('names the observers when $side is cut off and m3 crashes at $crashMs ms', async ({ side, crashMs, headings }) => {
     await using sim = new Simulation({ seed: 1, members: 4 })

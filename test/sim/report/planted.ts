@@ -120,6 +120,43 @@ export async function deployment(sim = new Simulation({ seed: 73, members: 6 }))
   return sim
 }
 
+/** Faults for m1, which m2 to m5 have removed by then. */
+export const LATE_FAULTS = {
+  left: (sim) => sim.leave('m1'),
+  paused: (sim) => sim.pause('m1', 700),
+  crashed: (sim) => sim.crash('m1'),
+  vanished: (sim) => sim.vanish('m1'),
+  restarted: (sim) => sim.restart('m1'),
+  'disk full': (sim) => sim.fillDisk('m1', 700),
+}
+
+/** The fault comes at 25 s, during a partition of `side`. */
+export async function faultAfterRemoval(side, fault) {
+  const sim = new Simulation({ seed: 1, members: 6, warm: true })
+  sim.at(10_000, () => sim.partition(side))
+  sim.at(25_000, () => fault(sim))
+  sim.at(35_000, () => sim.heal())
+  await sim.run(45_000)
+  return sim
+}
+
+/** The holder of a lease crashes, and so does its successor. */
+export async function vacantLease() {
+  const sim = new Simulation({ seed: 1, service: ({ cluster }) => cluster.lease('billing', { voters }) })
+  const holder = () => sim.running.find((name) => sim.services.get(name)?.token !== undefined)
+  await sim.runUntil(holder)
+  const first = holder()
+  await sim.run(1370)
+  const lostMs = sim.now
+  sim.crash(first)
+  await sim.runUntil(holder)
+  const [second, gainedMs] = [holder(), sim.now]
+  await sim.run(1370)
+  sim.crash(second)
+  await sim.run(2000)
+  return { sim, first, second, lostMs, gainedMs }
+}
+
 /** The lines under "Detection and recovery", without their markup. */
 export function findingsOf(sim) {
   const lines = reportHtml(sim.history).matchAll(/<time>.*?<\/span>/g)

@@ -36,7 +36,7 @@ describe('The report of a run', () => {
     const html = readFileSync(file, 'utf8')
     expect(html).toContain('<title>6 members, a crash and a partition</title>')
     expect(html).toContain('What m0 and m1 see')
-    expect(html).toContain('What m2 to m4 see')
+    expect(html).toContain('What m2 to m5 see')
     // Each side has lost the running members of the other, and both have lost m5.
     expect(html.match(/[> ]gone at \+\d+\.\d s</g)).toHaveLength(3 + 2 + 2)
     expect(html).not.toMatch(/https?:|<link|<img|\bsrc=|@import|url\(/)
