@@ -3,6 +3,7 @@
  * for a run that the search does not use.
  */
 import { setImmediate } from 'node:timers/promises'
+import { forgetWarnings, isWarningCode, warnOfTest } from '../kernel/warnings.ts'
 import { takeWarnings, warnOnce } from '../service/guard/warn.ts'
 
 /** For each run. */
@@ -62,6 +63,7 @@ export class OutputRecorder {
     // Node delivers a warning in a later tick.
     await setImmediate()
     const apis = takeWarnings()
+    forgetWarnings()
     const warnings = this.#warnings.map((warning) => ({ ...warning, api: apis.get(warning.message) }))
     const output = { chunks: this.#chunks, warnings }
     this.#chunks = []
@@ -90,6 +92,7 @@ export class OutputEmitter {
     for (const { stream, data } of chunks) process[stream].write(Buffer.from(data))
     for (const { message, api, ...options } of warnings) {
       if (api !== undefined) warnOnce(api, message)
+      else if (isWarningCode(options.code)) warnOfTest(message, options.code)
       else if (!this.#given.has(message)) process.emitWarning(message, options)
       if (GIVEN_ONCE.includes(options.type)) this.#given.add(message)
     }

@@ -2,7 +2,7 @@
 import timers from 'node:timers'
 import { types } from 'node:util'
 import type { Cluster } from '../../src/cluster/cluster.ts'
-import { warnWithoutSecrets } from '../kernel/secrets.ts'
+import { warnOfTest } from '../kernel/warnings.ts'
 import { isPending } from '../service/activity.ts'
 import { mainProcess } from '../service/main-process.ts'
 import { presentOwner, runHandler } from '../service/owner.ts'
@@ -130,7 +130,7 @@ export class AwaitedCalls {
     if (host === undefined) return this.#forget()
     this.end()
     const problem = `The test awaits a promise of the member on ${host}, which needs virtual time, but no run lets time pass`
-    runHandler(() => warnWithoutSecrets(`${problem}. Write await sim.settle(promise).`, 'SIMULATION_OUTSIDE'))
+    runHandler(() => warnOfTest(`${problem}. Write await sim.settle(promise).`, 'SIMULATION_OUTSIDE'))
   }
 
   #forget(): void {

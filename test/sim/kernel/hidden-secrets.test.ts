@@ -4,6 +4,7 @@ import { inspect } from 'node:util'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { checkProperty, play, SimulationError } from '../../../sim/index.ts'
 import { withoutSecrets } from '../../../sim/kernel/secrets.ts'
+import { forgetWarnings } from '../../../sim/kernel/warnings.ts'
 
 const TOKEN = 'madeup-Zq8-77x'
 const service = () => ({})
@@ -48,6 +49,7 @@ it('The warnings of play() and of a property test hide a secret', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const options = { service, call: () => Promise.reject(new Error(`401 ${TOKEN}`)) }
   await play(calling('read'), options)
+  forgetWarnings()
   await checkProperty({ ...options, replay: calling('read') })
   const hidden = expect.stringContaining('401 [hidden:API_TOKEN]')
   expect(warn.mock.calls.map(([message]) => message)).toEqual([hidden, hidden])

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { checkProperty, play, Simulation } from '../../../sim/index.ts'
+import { forgetWarnings } from '../../../sim/kernel/warnings.ts'
 import { answersNode } from '../node/hosts.ts'
 import { entryFiles } from '../node/process/programs.ts'
 
@@ -121,6 +122,7 @@ describe('One given scenario', () => {
   it('only warns if no call succeeds', async () => {
     const options = { service, call: (shop) => shop.buy() }
     await search({ ...options, replay })
+    forgetWarnings()
     expect((await play(replay, options)).outcome).toEqual({ ok: true })
     expect(warnings).toEqual(Array(2).fill(expect.stringContaining('shop.buy is not a function')))
   })

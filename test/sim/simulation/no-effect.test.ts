@@ -77,3 +77,11 @@ it.each(['oneWay', 'asymmetric', 'direction'])('The option %s of a partition is 
   const sim = new Simulation({ seed: 1, members: 2 })
   expect(() => sim.partition(['m0'], ['m1'], { [name]: true })).toThrow('To block one direction, write cut(from, to)')
 })
+
+it('An identical warning is given once, however many simulations cause it', async () => {
+  for (const group of [[], [], ['m0', 'm1', 'm2'], []]) {
+    await using sim = new Simulation({ seed: 1 })
+    sim.partition(group)
+  }
+  expect(warnings).toEqual([expect.stringContaining('names no host'), expect.stringContaining('has all hosts')])
+})
