@@ -70,15 +70,20 @@ export function emitterOn<M, D>(bus: Bus<M, D>, selection: Selection = EVERYONE)
   const opts = encodeOptions({ ...selection, flags: {} })
 
   /** `build` checks the arguments, and returns the message's data. */
-  async function send(what: string, type: number, build: () => object): Promise<void> {
-    try {
-      const audience = type === MessageType.BROADCAST ? audienceOf(selection.nsp, selection) : undefined
-      await bus.emit(encode({ type, uid: EMITTER_UID, nsp: selection.nsp, data: build() }), audience)
-    } catch (cause) {
+  function send(what: string, type: number, build: () => object): Promise<void> {
+    const sent = publish(type, build).catch((cause: unknown) => {
+      // As with publish(), load must not crash a caller that ignores the promise.
+      if (cause instanceof RollcallError && cause.code === 'ROLLCALL_OVERFLOW') sent.catch(() => {})
       if (cause instanceof RollcallError) throw cause
       const reason = cause instanceof Error ? `: ${cause.message}` : ''
       throw new RollcallError('ROLLCALL_MESSAGE', `Socket.IO emitter: ${what} was not sent${reason}`, { cause })
-    }
+    })
+    return sent
+  }
+
+  async function publish(type: number, build: () => object): Promise<void> {
+    const audience = type === MessageType.BROADCAST ? audienceOf(selection.nsp, selection) : undefined
+    await bus.emit(encode({ type, uid: EMITTER_UID, nsp: selection.nsp, data: build() }), audience)
   }
 
   return {

@@ -155,7 +155,7 @@ describe.each(sample([false, true]))('A burst, with thread: %s,', (thread) => {
 
   it('beyond the limit delivers what fits to a subscriber whose subscriptions are unknown, and then a gap', async () => {
     const { sim, logs, warnings, publish } = await start(2)
-    await sim.settle(publish('all', 90))
+    await expect(sim.settle(publish('all', 90))).rejects.toMatchObject({ code: 'ROLLCALL_OVERFLOW' })
     await sim.run(5000)
     expect([logs, warnings]).toEqual([[[...range(80), 'gap']], ['ROLLCALL_OVERFLOW']])
   })

@@ -13,7 +13,7 @@ export const HISTORY_LIMIT = 4096
 export const LOW_WATER_MARK: number = 16 * 1024
 export const HIGH_WATER_MARK: number = 1024 * 1024
 
-/** The most bytes that a client publishes before it asks the layer about backpressure. */
+/** The most bytes that a client publishes before it asks the layer about backpressure, and in one batch of calls. */
 export const PUBLISH_WINDOW: number = 256 * 1024
 
 /** The interval for checking slow subscribers, and for retrying control frames that a full queue refused. */

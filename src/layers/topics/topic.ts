@@ -45,6 +45,9 @@ export interface Topic<T = unknown, M = unknown> {
    * During start(), the message and the promise wait until the start has ended. A `local` subscriber gets it at once.
    * While a `seeds` function runs, the promise does not wait, since that function may await it.
    *
+   * Rejects with `ROLLCALL_OVERFLOW` if a subscriber's queue had no room, once that subscriber has caught up. Others may
+   * have got the message. That rejection is never unhandled.
+   *
    * Rejects with `ROLLCALL_MESSAGE` for data that cannot be sent. Rejects with `ROLLCALL_STATE` before start(), until a
    * `keys` function has returned, if the start ends without a socket, once a leave has drained, and for an observer.
    */
