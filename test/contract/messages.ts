@@ -101,14 +101,14 @@ export function messagesContract(driver: ContractDriver): void {
       expect(answers.map(({ from, data }) => [from.name, data]).sort()).toEqual([['b', 'b ?'], ['c', 'c ?']])
     })
 
-    it('ask all in vain where only some reply: the others end the wait when its time is up', async () => {
+    it('get an error after the replies where only some reply', async () => {
       const [a, b] = await trio()
       b.on('message', ({ reply }) => reply(1))
       const answers: unknown[] = []
       const read = (async () => {
         for await (const { from } of a.askAll(null, { timeoutMs: 200 })) answers.push(from.name)
       })()
-      await world.settle(read)
+      await expect(world.settle(read)).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT', message: expect.stringMatching(/no reply from "c" .*"to".*catch/) })
       expect(answers).toEqual(['b'])
     })
 
@@ -199,9 +199,9 @@ export function messagesContract(driver: ContractDriver): void {
       await expect(world.settle(a.ask('b', 1))).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE', message: 'the reply from "b" cannot be sent; see the ROLLCALL_MESSAGE warning on that member' })
       expect(warnings).toContain('ROLLCALL_MESSAGE')
       const answers: unknown[] = []
-      await world.settle((async () => {
+      await expect(world.settle((async () => {
         for await (const { from } of a.askAll(1, { timeoutMs: 60_000 })) answers.push(from.name)
-      })())
+      })())).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE' })
       expect(answers).toEqual(['c'])
     })
 

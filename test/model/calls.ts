@@ -138,6 +138,7 @@ const MESSAGES: Record<string, Call> = {
   'Cluster.askAll without a reply': {
     ...REQUEST,
     run: ({ cluster }, signal) => read(cluster.askAll('silence', { signal, timeoutMs: 410 })),
+    fails: ['ROLLCALL_TIMEOUT'],
   },
   'Cluster.askAll until a break': {
     ...REQUEST,

@@ -164,7 +164,7 @@ describe('A service whose functions return promises, which may reject', () => {
 })
 
 describe('An answer that readMessage refuses', () => {
-  it('is an error for who has asked that member, is left out where all were asked, and is warned about', async () => {
+  it('is an error for who has asked that member, follows the other replies where all were asked, and is warned about', async () => {
     const town = new Town()
     const readMessage = (raw: unknown): unknown => {
       if (raw === 'nonsense') throw new TypeError('not understood')
@@ -178,7 +178,7 @@ describe('An answer that readMessage refuses', () => {
     const read = async (): Promise<void> => {
       for await (const { from, data } of asker.askAll('?', { timeoutMs: 60_000 })) answers.push(`${from.name} ${String(data)}`)
     }
-    await town.settled(read(), 1000)
+    await expect(town.settled(read(), 1000)).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE' })
     expect([answers, warnings]).toEqual([['m2 fine'], [expect.stringMatching(/^a reply from "m1" .* cannot be read \(not understood\)/)]])
     const refusal = { code: 'ROLLCALL_MESSAGE', message: 'the reply from "m1" cannot be read (not understood)', cause: new TypeError('not understood') }
     await expect(town.settled(asker.ask('m1', '?'))).rejects.toMatchObject(refusal)

@@ -90,7 +90,7 @@ describe.each(
     // With a few seeds, a relay's probe beats the direct ack after the stall, and the reply takes that slower path.
     const { sim, a, b } = await trio(2)
     b.on('message', ({ reply }) => sim.at(sim.now + atMs + 5, () => reply(LARGE)))
-    for (const call of [() => a.ask('m1', 1), async () => (await collect(a.askAll(1)))[0]]) {
+    for (const call of [() => a.ask('m1', 1), async () => (await a.askAll(1).next()).value.data]) {
       sim.at(sim.now + atMs + 2, () => sim.pause('m0', forMs))
       expect((await sim.settle(call()))?.length).toBe(LARGE.length)
       await sim.run(5000)
@@ -170,13 +170,14 @@ describe.each(
     const { sim, a, b } = await trio()
     const replies = []
     b.on('message', ({ data, reply }) => replies.push(() => reply(data)))
-    await sim.settle(collect(a.askAll('old')))
+    await expect(sim.settle(collect(a.askAll('old')))).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
+    sim.cluster('m2').on('message', ({ data, reply }) => data === 'new' && reply('also new'))
     sim.restart('m0')
     await sim.run(3000)
     const answers = collect(sim.cluster('m0').askAll('new'))
     await sim.run(100)
     for (const reply of replies) reply()
-    expect(await sim.settle(answers)).toEqual(['new'])
+    expect(await sim.settle(answers)).toEqual(['also new', 'new'])
   })
 
   it.each([

@@ -73,12 +73,16 @@ describe('A hidden text', () => {
     expect(error.remote.message).toMatch(/"inner": see the log of that member, or remote.message$/)
   })
 
-  it('is in no result of askAll()', async () => {
-    const results = await failureOf((api, worker, fail) => {
+  it.each([
+    ['ROLLCALL_TIMEOUT', {}],
+    ['ROLLCALL_REMOTE', { to: () => true }],
+  ])('is in no copy of the %s of askAll()', async (code, options) => {
+    const error = await failureOf((api, worker, fail) => {
       worker.on('message', fail)
-      return Promise.all([{}, { to: () => true }].map((options) => Array.fromAsync(api.askAll(1, options))))
+      return Array.fromAsync(api.askAll(1, options))
     })
-    expect(results).toEqual([[], []])
+    expect(error.code).toBe(code)
+    expect([COPIES.JSON, COPIES.inspect, COPIES['a logger']].filter((copy) => copy(error).includes(SECRET))).toEqual([])
   })
 
   it('leaves the other fields in JSON', async () => {

@@ -114,7 +114,11 @@ await cluster.start()
 report({ type: 'started' })
 setInterval(async () => {
   if (cluster.state !== 'running') return
-  for await (const _ of cluster.askAll('ping', { timeoutMs: 900 })) counts.replies++
+  try {
+    for await (const _ of cluster.askAll('ping', { timeoutMs: 900 })) counts.replies++
+  } catch {
+    // A peer has been paused or killed.
+  }
 }, 1000)
 // leave() refuses further writes before the state changes.
 await publish(topic).catch((error) => (error.code === 'ROLLCALL_STATE' ? undefined : Promise.reject(error)))
