@@ -1,9 +1,9 @@
 /** The memory limits of this process, and how much of them is in use. */
 import { totalmem } from 'node:os'
-import { getHeapStatistics } from 'node:v8'
+import { GCProfiler, getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
 import type { MemoryLimits } from '../protocol/tools/memory.ts'
-import type { HeapUse } from '../surroundings.ts'
+import type { Collections, HeapUse } from '../surroundings.ts'
 
 const MIB = 1024 * 1024
 
@@ -27,19 +27,48 @@ export function memoryLimits(): MemoryLimits {
 /** Reads the limits at its first call. */
 export function heapMeter(): () => HeapUse {
   let limits: MemoryLimits | undefined
-  return () => {
-    const { heapBytes, containerBytes } = (limits ??= memoryLimits())
-    const { heapUsed: usedBytes, external: externalBytes } = IS_BUN ? process.memoryUsage() : v8Usage()
-    const roomBytes = Math.max(containerBytes / 2, containerBytes - OVERHEAD_BYTES)
-    const totalBytes = usedBytes + externalBytes
-    return totalBytes / roomBytes > usedBytes / heapBytes
-      ? { usedBytes: totalBytes, limitBytes: roomBytes, totalBytes }
-      : { usedBytes, limitBytes: heapBytes, totalBytes }
+  return () => useOf((limits ??= memoryLimits()), currentUsage())
+}
+
+/**
+ * Only the profiler tells at once what a collection has left. A `PerformanceObserver` is called after more garbage was made,
+ * and minor collections clear weak references too. It records those as well, so it runs only while the heap is half full.
+ */
+export function followCollections(): Collections {
+  const limits = memoryLimits()
+  const profiler = new GCProfiler()
+  return {
+    take() {
+      // Undefined unless it was started.
+      const major = profiler.stop()?.statistics.findLast(({ gcType }) => gcType === 'MarkSweepCompact')
+      const usage = currentUsage()
+      const current = useOf(limits, usage)
+      if (2 * current.usedBytes > current.limitBytes) profiler.start()
+      if (major === undefined) return undefined
+      const { usedHeapSize: heapUsed, externalMemory } = major.afterGC.heapStatistics
+      // Buffers are freed a moment after their collection.
+      const { usedBytes, limitBytes } = useOf(limits, { heapUsed, external: Math.min(externalMemory, usage.external) })
+      // Two of its three semi-spaces.
+      const headroomBytes = limitBytes === limits.heapBytes ? (2 / 3) * youngBytes(limits.containerBytes) : 0
+      return { usedBytes, limitBytes, headroomBytes }
+    },
+    pause: () => void profiler.stop(),
   }
 }
 
+type Usage = Pick<NodeJS.MemoryUsage, 'heapUsed' | 'external'>
+
+function useOf({ heapBytes, containerBytes }: MemoryLimits, { heapUsed: usedBytes, external }: Usage): HeapUse {
+  const roomBytes = Math.max(containerBytes / 2, containerBytes - OVERHEAD_BYTES)
+  const totalBytes = usedBytes + external
+  return totalBytes / roomBytes > usedBytes / heapBytes
+    ? { usedBytes: totalBytes, limitBytes: roomBytes, totalBytes }
+    : { usedBytes, limitBytes: heapBytes, totalBytes }
+}
+
 /** `process.memoryUsage()` would also open a file, which can fail. */
-function v8Usage(): Pick<NodeJS.MemoryUsage, 'heapUsed' | 'external'> {
+function currentUsage(): Usage {
+  if (IS_BUN) return process.memoryUsage()
   const { used_heap_size: heapUsed, external_memory: external } = getHeapStatistics()
   return { heapUsed, external }
 }

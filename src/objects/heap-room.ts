@@ -1,99 +1,103 @@
 /**
- * Decides how many objects to unload when the heap fills.
+ * Decides which objects to unload when the heap is full.
  *
- * What is unloaded stays in the heap until it is collected. So each byte by which the heap grows beyond its threshold
- * is paid for once, with objects of an estimated size.
+ * Only a major collection tells whether it is, since the heap is otherwise mostly garbage. Nothing tells how much of it the objects
+ * take. So each collection that leaves it full unloads a share of them, and the next one shows whether that was enough.
  */
-import type { HeapUse } from '../surroundings.ts'
+import { types } from 'node:util'
+import type { CollectedHeap, Collections } from '../surroundings.ts'
 import type { Copy, Size } from './copy.ts'
-import { isWhole, outline } from './outline.ts'
+import { isComplete, isWhole, outline } from './outline.ts'
 
-/** The share of the free heap that may fill, counted from its lowest use since the first call. */
-const THRESHOLD = 1 / 2
-/** V8 collects all the time unless about so much stays free, so a small heap has a lower threshold. */
-const HEADROOM_BYTES = 80 * 1024 * 1024
-const LOWEST_THRESHOLD = 2 / 5
-/** The heap must shrink, although sizes are only estimates. */
-const INTEREST = 2
-/** Growth is paid for in steps of this share of the heap. */
-const STEP = 1 / 64
-/** Objects that together would stay below this share are not what fills the heap, and stay. */
+/** The heap is full above this share of its limit. A small one is full sooner, because it needs its headroom. */
+const FULL = 3 / 4
+const SOONEST_FULL = 1 / 2
+/** The share of the objects that is unloaded when the heap is just full. It rises to all of them at the limit. */
+const LEAST_SHARE = 1 / 2
+/** Objects that together would stay below this share of the limit are not what fills the heap, and stay. */
 const SMALL = 1 / 16
-/** Measuring lets other work run after this time. The rest is paid at the next check. */
+/** From this excess on, an object that only looks small is unloaded too. */
+const CRITICAL_EXCESS = 1 / 3
+/** Measuring lets other work run after this time. The next check goes on with the rest. */
 const SLICE_MS = 4
+/** A check follows each load, so it must unload more than that has added, however little CPU the process gets. */
+const LEAST_PER_SLICE = 16
 const VALUE_BYTES = 8
-/** A private field, what compilers turn one into, or a built-in class. */
-const HIDING = /#[\p{ID_Start}_$]|\(this, _|\.set\(this\b|\[native code\]/u
 
-const openPrototypes = new WeakMap<object, boolean>()
+/** The answer to one collection. */
+interface Plan {
+  readonly heap: CollectedHeap
+  readonly smallBytes: number
+  readonly isCritical: boolean
+  /** How many objects are still to be unloaded. */
+  left: number
+}
 
 export class HeapRoom {
-  readonly #heap: () => HeapUse
+  readonly #collections: Collections
   readonly #now: () => number
-  /** These are shares of the limit, since two readings may describe different limits. */
-  #lowest = 1
-  #paidUpTo = 0
-  #owed = 0
+  #plan: Plan | undefined
 
-  constructor(heap: () => HeapUse, now: () => number) {
-    this.#heap = heap
+  constructor(collections: Collections, now: () => number) {
+    this.#collections = collections
     this.#now = now
   }
 
-  /** The copies to unload now. `idle` begins with the least recently used, and `count` includes the busy ones. */
-  *excess<State extends object>(idle: Iterable<Copy<State>>, count: number): Generator<Copy<State>> {
-    const { usedBytes, limitBytes } = this.#heap()
-    const used = usedBytes / limitBytes
-    this.#account(used, limitBytes)
-    if (this.#owed <= 0) return
-    const averageBytes = ((used - this.#lowest) * limitBytes) / count
+  /**
+   * The objects to unload now, each with the collection that has caused it. `idle` begins with the least recently used, and
+   * `count` includes the busy ones.
+   */
+  *excess<Item extends { readonly copy: Pick<Copy<object>, 'loaded'> }>(
+    idle: Iterable<Item>,
+    count: number,
+  ): Generator<readonly [Item, CollectedHeap]> {
+    const heap = this.#collections.take()
+    // A plan is carried out whole, or the heap would stay just below full, where V8 collects most often.
+    if (heap !== undefined) this.#plan ??= planFor(heap, count)
+    const plan = this.#plan
+    if (plan === undefined) return
     const until = this.#now() + SLICE_MS
-    for (const copy of idle) {
-      const { loaded } = copy
+    let steps = 0
+    for (const item of idle) {
+      const { loaded } = item.copy
       if (loaded === undefined) continue
       const isMeasured = loaded.size !== undefined
-      const { leastBytes, mostBytes } = (loaded.size ??= sizeOf(loaded.state))
-      const isSmall = mostBytes <= (SMALL * limitBytes) / count
-      if (!isSmall) {
-        this.#owed -= Math.min(Math.max(leastBytes, averageBytes), mostBytes) / limitBytes
-        yield copy
-      }
-      if (this.#owed <= 0 || ((!isSmall || !isMeasured) && this.#now() >= until)) return
+      const { bytes, mayHideMore } = (loaded.size ??= sizeOf(loaded.state))
+      const stays = bytes <= plan.smallBytes && !(mayHideMore && plan.isCritical)
+      if (!stays) yield [item, plan.heap]
+      if (!stays && --plan.left === 0) break
+      if ((!stays || !isMeasured) && ++steps >= LEAST_PER_SLICE && this.#now() >= until) return
     }
-    this.#owed = 0
+    this.#plan = undefined
   }
 
-  #account(used: number, limitBytes: number): void {
-    this.#lowest = Math.min(this.#lowest, used)
-    const free = 1 - this.#lowest
-    const room = Math.max(LOWEST_THRESHOLD * free, Math.min(THRESHOLD * free, free - HEADROOM_BYTES / limitBytes))
-    const threshold = this.#lowest + room
-    this.#paidUpTo = Math.max(threshold, Math.min(this.#paidUpTo, used))
-    if (used <= threshold) this.#owed = 0
-    if (used - this.#paidUpTo < STEP) return
-    this.#owed += INTEREST * (used - this.#paidUpTo)
-    this.#paidUpTo = used
+  /** No object is left, so no check follows before the next load. */
+  pause(): void {
+    this.#collections.pause()
+    this.#plan = undefined
   }
 }
 
-/** Bytes may or may not count against the limit. Nothing bounds private fields, or a state beyond its outline. */
+/** Undefined if the heap has room. */
+function planFor(heap: CollectedHeap, count: number): Plan | undefined {
+  const { usedBytes, limitBytes, headroomBytes } = heap
+  const fullBytes = Math.max(SOONEST_FULL * limitBytes, Math.min(FULL * limitBytes, limitBytes - headroomBytes))
+  if (usedBytes <= fullBytes) return undefined
+  const excess = (usedBytes - fullBytes) / (limitBytes - fullBytes)
+  return {
+    heap,
+    smallBytes: (SMALL * limitBytes) / count,
+    isCritical: excess >= CRITICAL_EXCESS,
+    left: Math.ceil(count * (LEAST_SHARE + (1 - LEAST_SHARE) * excess)),
+  }
+}
+
 function sizeOf(state: object): Size {
-  const shown = outline(state, hidesNothing)
-  let leastBytes = VALUE_BYTES * shown.values.length
-  let outsideBytes = 0
+  const shown = outline(state, { opensInstances: true })
+  let bytes = isComplete(shown) ? VALUE_BYTES * shown.values.length : Infinity
   for (const value of shown.values) {
-    if (typeof value === 'string') leastBytes += value.length
-    else if (ArrayBuffer.isView(value)) outsideBytes += value.byteLength
+    if (typeof value === 'string') bytes += value.length
+    else if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) bytes += value.byteLength
   }
-  return { leastBytes, mostBytes: isWhole(shown, hidesNothing) ? leastBytes + outsideBytes : Infinity }
-}
-
-/** Whether its own fields are all that an instance has. Only the source of its classes shows private fields. */
-function hidesNothing(instance: object): boolean {
-  const prototype: object | null = Object.getPrototypeOf(instance)
-  if (prototype === null || Object.getPrototypeOf(prototype) === null) return true
-  return openPrototypes.getOrInsertComputed(prototype, () => {
-    const type: unknown = Object.getOwnPropertyDescriptor(prototype, 'constructor')?.value
-    return typeof type === 'function' && !HIDING.test(Function.prototype.toString.call(type)) && hidesNothing(prototype)
-  })
+  return { bytes, mayHideMore: !isWhole(shown) || shown.values.some((value) => typeof value === 'function') }
 }

@@ -2,9 +2,11 @@
 import type { ObjectsSupport } from '../cluster/object-kinds.ts'
 import { messageOf } from '../errors.ts'
 import type { Cluster, Member } from '../index.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { CollectedHeap, Surroundings } from '../surroundings.ts'
 import type { Settings } from './options.ts'
 import { WriteOrder } from './order.ts'
+
+const MIB = 1024 * 1024
 
 export class Kind<State = unknown> {
   readonly name: string
@@ -45,6 +47,15 @@ export class Kind<State = unknown> {
     if (this.cluster.state === 'closed') return
     const message = `${option}() of the objects "${this.name}" has thrown: ${messageOf(cause)}; catch that error there`
     this.support.warn({ kind: 'objects', about: `${this.name} ${option}` }, 'ROLLCALL_OPTIONS', message, { cause })
+  }
+
+  warnOfFullHeap({ usedBytes, limitBytes }: CollectedHeap): void {
+    if (this.cluster.state === 'closed') return
+    const [used, limit] = [usedBytes, limitBytes].map((bytes) => Math.round(bytes / MIB))
+    const problem = `recently used objects of the kind "${this.name}" are unloaded, and must be loaded again at their next call`
+    const cause = `this process holds ${used} of its ${limit} MiB after a garbage collection`
+    const remedy = 'give it more memory, add members, or keep smaller states'
+    this.support.warn({ kind: 'objects-heap', about: this.name }, 'ROLLCALL_LIMIT', `${problem}: ${cause}; ${remedy}`)
   }
 
   /** On the cluster's clock. `then` may settle a promise. */

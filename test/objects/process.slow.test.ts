@@ -58,6 +58,17 @@ it('Small objects stay when the service’s own data fills the heap', async () =
   expect(await inSmallHeap('{ players: [] }', program)).toBe('100\n')
 })
 
+it('Objects in use stay beside garbage, and a cache that has warmed after their first call', async () => {
+  const program = `await read('k0')
+    globalThis.cache = Array.from({ length: 24 }, () => Array(131_072).fill(0.5))
+    const requests = []
+    for (let count = 0; count < 3000; count++) {
+      await read('k' + (count % 50))
+      requests[count % 100] = Array(6400).fill(0.5)
+    }`
+  expect(await inSmallHeap('Array(16_384).fill(0.5)', program)).toBe('50\n')
+})
+
 it('Slow writes that wait for one key let the event loop run', async () => {
   assertFreshBuild()
   const program = `

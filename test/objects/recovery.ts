@@ -59,15 +59,22 @@ async function startRemote(start, hangs, more = {}) {
   return { sim, names, burst }
 }
 
-/** A heap of 1 MB, in which each loaded key takes `bytesOf(key)` until the next collection. */
+/** A heap of 1 MB, in which each loaded key takes `bytesOf(key)`. As in V8, a collection is due when half of the free part has filled. */
 async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
-  const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0 }
+  const limitBytes = 1_000_000
+  const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0, left: 0, isFollowed: false }
   const used = () => heap.own + heap.garbage + [...heap.open].reduce((sum, key) => sum + bytesOf(key), 0)
   function settings(_table, _name, cluster) {
-    cluster.objectsSupport.surroundings.heap = () => {
-      if (used() > 800_000) heap.garbage = 0
-      return { usedBytes: used(), limitBytes: 1_000_000 }
-    }
+    cluster.objectsSupport.surroundings.collections = () => ({
+      take() {
+        heap.isFollowed = true
+        if (2 * used() < heap.left + limitBytes) return undefined
+        heap.garbage = 0
+        heap.left = used()
+        return { usedBytes: heap.left, limitBytes, headroomBytes: 0 }
+      },
+      pause: () => (heap.isFollowed = false),
+    })
     return {
       async load(key) {
         heap.open.add(key)
@@ -78,12 +85,12 @@ async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
     }
   }
   const methods = (objects) => ({ size: objects.read('size', (list) => list.length) })
-  const { sim, names, stats } = await start({ members: 1, settings, methods })
+  const { sim, names, stats, warnings } = await start({ members: 1, settings, methods })
   const read = (keys) =>
     sim.call(names[0], async ({ size }) => {
       for (const key of keys) await size(key)
     })
-  return { sim, heap, read, loads: () => stats(names[0]).loads }
+  return { sim, heap, read, warnings, loads: () => stats(names[0]).loads }
 }
 
 export const RECOVERY = {
@@ -142,12 +149,67 @@ export const RECOVERY = {
   async 'the least recently used objects make room in the heap'(start) {
     const { heap, read } = await startHeap(start, () => 20_000)
     await read(range(200).flatMap((index) => ['hot', `k${index}`]))
-    expect(heap.peak).toBeLessThanOrEqual(820_000)
+    expect(heap.peak).toBeLessThan(950_000)
     expect([...heap.open]).toEqual([
       'hot',
       ...range(heap.open.size - 1).map((index) => `k${201 - heap.open.size + index}`),
     ])
     expect(heap.open.size).toBeGreaterThan(5)
+  },
+
+  async 'objects with private fields make room'(start) {
+    class Document {
+      #text
+      constructor(text) {
+        this.#text = text
+      }
+      get length() {
+        return this.#text.length
+      }
+    }
+    const { heap, read } = await startHeap(
+      start,
+      () => 20_000,
+      (text) => new Document(text),
+    )
+    await read(range(200).map((index) => `k${index}`))
+    expect(heap.peak).toBeLessThan(1_000_000)
+  },
+
+  async 'objects in use stay while the heap has room'(start) {
+    const { heap, read, loads, warnings } = await startHeap(start, () => 20_000)
+    const keys = range(10).map((index) => `k${index}`)
+    await read(keys.slice(0, 1))
+    heap.own = 540_000
+    for (const _ of range(20)) {
+      heap.garbage += 100_000
+      await read([...keys, ...keys, ...keys, ...keys])
+    }
+    expect([heap.left, loads(), warnings]).toEqual([740_000, 10, []])
+  },
+
+  async 'only recently used objects cause a warning'(start) {
+    const { sim, heap, read, warnings } = await startHeap(start, () => 20_000)
+    const keys = range(10).map((index) => `k${index}`)
+    await read(keys)
+    await sim.run(11_000)
+    heap.own = 600_000
+    await sim.run(1500)
+    expect([heap.open.size, warnings]).toEqual([4, []])
+    await read(keys)
+    heap.garbage += 200_000
+    await sim.run(1500)
+    expect(warnings).toMatchObject([
+      { code: 'ROLLCALL_LIMIT', message: expect.stringContaining('recently used objects') },
+    ])
+  },
+
+  async 'collections are not followed without objects'(start) {
+    const { sim, heap, read } = await startHeap(start, () => 100)
+    await read(['k'])
+    expect(heap.isFollowed).toBe(true)
+    await sim.run(122_000)
+    expect(heap.isFollowed).toBe(false)
   },
 
   async 'the service’s own data displaces no small object'(start) {
