@@ -8,6 +8,8 @@ const cluster = new Cluster({ name: NAME, seeds: ROLLCALL_SEEDS })
 const pool = new pg.Pool({
   connectionString: DATABASE_URL,
   // Without this, the server would keep each abandoned query that waits for a lock, and run out of connections.
+  // PgBouncer refuses it. Behind that, delete the line, run ALTER ROLE your_user SET statement_timeout = 4000,
+  // and tell PgBouncer to RECONNECT.
   statement_timeout: 4000,
   // After a silent failover, old connections never get a reply. pool.query() closes one whose query has timed out.
   query_timeout: 5000,

@@ -36,7 +36,7 @@ export class StoreCheck<State extends object> {
   async run(copy: Copy<State>, batch: Batch<State>, mayReload: boolean): Promise<void> {
     const saved = copy.loaded as Loaded<State>
     try {
-      const toRestore = partsOf(saved.state).filter(({ value }) => classOf(value) !== undefined)
+      const toRestore = partsOf(saved.state).filter(({ value }) => fragileType(value) !== undefined)
       const untested = [...batch.keys()].filter(({ job }) => job.check?.restores !== 'yes')
       const clone = this.#isSaveTested ? undefined : this.#cloneOf(saved.state)
       if (!this.#isSaveTested && (clone !== undefined || mayReload)) {
@@ -49,7 +49,7 @@ export class StoreCheck<State extends object> {
       if (untested.length === 0 || (toRestore.length > 0 && !mayReload)) return
       const again = toRestore.length > 0 ? await copy.load(CODES.uncertain) : saved
       if (again.version !== saved.version) return
-      const lost = toRestore.find((part) => isFlattened(part.value, valueAt(again.state, part)))
+      const lost = toRestore.find((part) => fragileType(part.value)?.isFlattened(valueAt(again.state, part)))
       for (const call of untested) {
         const { check } = call.job
         if (lost !== undefined) call.reject(failure(CODES.uncertain, notRestored(lost)))
@@ -96,19 +96,38 @@ export class StoreCheck<State extends object> {
   }
 }
 
-function classOf(value: unknown): 'Date' | 'Set' | 'Map' | undefined {
-  if (types.isDate(value)) return 'Date'
-  if (types.isSet(value)) return 'Set'
-  return types.isMap(value) ? 'Map' : undefined
+/** A type that JSON does not restore. */
+interface Fragile {
+  /** For the error. */
+  readonly name: string
+  /** Whether `load` has returned what is left of such a value. One that is missing may be a cache, which `save` leaves out. */
+  isFlattened(loaded: unknown): boolean
 }
 
-/** A value that is missing may be a cache, which `save` leaves out on purpose. */
-function isFlattened(saved: object, loaded: unknown): boolean {
-  if (types.isDate(saved)) return typeof loaded === 'string' || typeof loaded === 'number'
-  return isPlainObject(loaded) || Array.isArray(loaded)
+function fragileType(value: object): Fragile | undefined {
+  if (types.isDate(value)) return { name: 'a Date', isFlattened: isScalar }
+  if (types.isSet(value)) return { name: 'a Set', isFlattened: isJsonContainer }
+  if (types.isMap(value)) return { name: 'a Map', isFlattened: isJsonContainer }
+  if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value))
+    return { name: 'bytes', isFlattened: (loaded) => typeof loaded === 'string' || isJsonContainer(loaded) }
+  // The tag also covers polyfills.
+  const tag: unknown = Reflect.get(value, Symbol.toStringTag)
+  if (typeof tag !== 'string' || !tag.startsWith('Temporal.')) return undefined
+  return {
+    name: `a ${tag}`,
+    isFlattened: (loaded) => isScalar(loaded) || isJsonContainer(loaded) || types.isDate(loaded),
+  }
+}
+
+function isScalar(value: unknown): boolean {
+  return typeof value === 'string' || typeof value === 'number'
+}
+
+function isJsonContainer(value: unknown): boolean {
+  return isPlainObject(value) || Array.isArray(value)
 }
 
 function notRestored(part: Part): string {
   const remedy = 'convert it in save() and load(), or keep only numbers, text, arrays and plain objects in the state'
-  return `${pathOf(part)} was saved as a ${classOf(part.value)}, and load() does not restore that; ${remedy}`
+  return `${pathOf(part)} was saved as ${fragileType(part.value)?.name}, and load() does not restore that; ${remedy}`
 }

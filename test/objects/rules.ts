@@ -62,30 +62,45 @@ export const RULES = {
 
   async 'keys may share what is frozen, bytes and instances'(start) {
     const shared = { rules: Object.freeze({ seats: 2 }), snapshot: Buffer.alloc(0), home: new URL('https://a.example') }
-    const { call } = await startJson(start, () => 1, { initial: () => ({ ...shared }) })
+    const revive = (key, value) => (key === 'snapshot' ? Buffer.from(value) : value)
+    const { call } = await startJson(start, () => 1, { initial: () => ({ ...shared }), revive })
     for (const key of ['one', 'two']) expect(await call('a', 'add', key)).toEqual({ value: 1 })
   },
 
-  async 'a Date, Set or Map that is not restored fails'(start) {
-    for (const [name, create] of Object.entries({
-      Date: () => new Date(0),
-      Set: () => new Set(),
-      Map: () => new Map(),
-    })) {
+  async 'a value that is not restored fails'(start) {
+    for (const [name, create] of [
+      ['a Date', () => new Date(0)],
+      ['a Set', () => new Set()],
+      ['a Map', () => new Map()],
+      ['a Temporal.Instant', () => Temporal.Instant.fromEpochMilliseconds(0)],
+      ['a Temporal.PlainDate', () => Temporal.PlainDate.from('2000-01-01')],
+      ['a Temporal.Duration', () => Temporal.Duration.from('PT1H')],
+      ['bytes', () => Buffer.from('text')],
+      ['bytes', () => Object.assign(Buffer.from('text'), { toJSON: () => 'dGV4dA==' })],
+      ['bytes', () => Float32Array.of(1)],
+      ['bytes', () => new ArrayBuffer(1)],
+    ] as const) {
       const { call } = await startJson(start, (room, has) => void (room.players = has ? [{ at: create() }] : []))
       for (const has of [true, false, true]) {
         const result = await call('a', 'add', 'k', has)
-        if (has) expectFailure(result, 'OBJECT_MAYBE_SAVED', `state.players.0.at was saved as a ${name}`)
+        if (has) expectFailure(result, 'OBJECT_MAYBE_SAVED', `state.players.0.at was saved as ${name}`)
         else expect(result).toEqual({ value: undefined })
       }
     }
   },
 
   async 'a state that is restored is reloaded once, and plain JSON never'(start) {
-    const revive = (key, value) => (key === 'at' ? new Date(value) : value)
+    const revivers = {
+      at: (text) => new Date(text),
+      day: (text) => Temporal.PlainDate.from(text),
+      bytes: ({ data }) => Uint8Array.from(data),
+    }
+    const revive = (key, value) => revivers[key]?.(value) ?? value
     const cached = (room) => Object.assign(room, { cache: Object.assign(new Map(), { toJSON: () => undefined }) })
     for (const [write, loads] of [
       [(room) => void (room.at = new Date(0)), 2],
+      [(room) => void (room.day = Temporal.PlainDate.from('2000-01-01')), 2],
+      [(room) => void (room.bytes = Buffer.from('text')), 2],
       [(room) => void cached(room), 2],
       [(room) => room.players.push(0), 1],
     ]) {
