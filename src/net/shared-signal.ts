@@ -6,11 +6,10 @@
 import type { EventEmitter } from 'node:events'
 import { constants } from 'node:os'
 import type { LeaveSignal } from '../surroundings.ts'
+import { wrapMethod } from './wrap.ts'
 
 /** Copies of rollcall in one process recognise each other's listeners by this key, so it must never change. */
 const MARK = Symbol.for('rollcall.signalListener')
-/** On a finished wrapper of `process.kill`: the function that it replaced. Shared between copies too. */
-const WRAPPED = Symbol.for('rollcall.wrappedKill')
 
 const events: EventEmitter = process
 
@@ -93,21 +92,9 @@ export function deferRaise(signal: LeaveSignal, onChange: (isDue: boolean) => vo
  * A listener would not do: Node discards a pending signal when its last listener is removed.
  */
 function interceptRaise(signal: LeaveSignal, onRaise: () => void): () => void {
-  const original: typeof process.kill = Reflect.get(process, 'kill')
-  let active = true
-  const kill = (pid: number, sent: string | number = 'SIGTERM'): true => {
-    const isRaise = pid === process.pid && (sent === signal || sent === constants.signals[signal])
-    if (!active || !isRaise) return original.call(process, pid, sent)
+  return wrapMethod(process, 'kill', (_, [pid, sent = 'SIGTERM'], proceed) => {
+    if (pid !== process.pid || (sent !== signal && sent !== constants.signals[signal])) return proceed()
     onRaise()
     return true
-  }
-  Reflect.set(process, 'kill', kill)
-  return () => {
-    active = false
-    // Copies of rollcall finish in any order. The outermost wrapper also removes the finished ones beneath it.
-    Reflect.set(kill, WRAPPED, original)
-    while (WRAPPED in process.kill) {
-      if (!Reflect.set(process, 'kill', Reflect.get(process.kill, WRAPPED))) break
-    }
-  }
+  })
 }

@@ -5,6 +5,7 @@
 import http from 'node:http'
 import https from 'node:https'
 import tls from 'node:tls'
+import { closeIdleConnections } from '../../../src/net/closed-server.ts'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { trackConnections } from './http-connections.ts'
 import { findSymbol, privateState } from '../private-state.ts'
@@ -30,6 +31,12 @@ export function answerHttp(): void {
       trackConnections(node, server)
       return original(...given)
     })
+  }
+  // As src/net/servers.ts does in a real process.
+  for (const { Server } of [http, https]) {
+    answer<http.Server, []>(Server.prototype, 'closeIdleConnections', (node, _, server, original) =>
+      node.onServerClose === undefined ? original() : closeIdleConnections(server, original),
+    )
   }
 }
 

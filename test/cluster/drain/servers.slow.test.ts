@@ -9,7 +9,7 @@ answersNode()
 const save = entryFiles()
 
 /** `GET /MS` waits that long, and then asks `m0` for the price. */
-const programOf = ({ hook = 'server.close()', before = '', after = '', thread = false }) => `
+const programOf = ({ hook = 'server.close()', before = '', after = '', thread = false, leaveOn }) => `
   import { createServer } from 'node:http'
   import { setTimeout as sleep } from 'node:timers/promises'
   import { Cluster } from 'rollcall'
@@ -20,10 +20,15 @@ const programOf = ({ hook = 'server.close()', before = '', after = '', thread = 
   const options = { seeds: 'm0', keys: '${ORDINARY_KEY}', leaveOn: ['SIGTERM', 'SIGINT'] }
   ${before}
   const onShutdown = ${hook === null ? undefined : `async () => { ${hook} }`}
-  const cluster = new Cluster({ ...options, name: process.env.NAME, thread: ${thread}, onShutdown })
+  const cluster = new Cluster({ ...options, name: process.env.NAME, thread: ${thread}, onShutdown${leaveOn ? `, leaveOn: [${leaveOn}]` : ''} })
   cluster.on('warning', ({ message }) => console.error(message)).method('price').handle(() => '5')
   await cluster.start()
   ${after}`
+
+/** Starts a second cluster in that process. */
+const other = (hook) =>
+  `new Cluster({ ...options, seeds: [], cluster: 'other', port: 7000, onShutdown: async () => { ${hook} } })
+    .on('warning', ({ message }) => console.error(message)).start()`
 
 /** `m0` is the client, and `m1` the service. `m2` runs the same program. */
 async function start(parts = {}) {
@@ -73,6 +78,14 @@ describe('A request is answered, and can call a peer,', () => {
       'if another cluster of the process has closed the server',
       { hook: '', before: `await new Cluster({ ...options, port: 7000, onShutdown: () => server.close() }).start()` },
     ],
+    ['if only an earlier cluster has a hook', { hook: null, before: `await ${other('server.close()')}` }],
+    ['if only a later cluster has a hook', { hook: null, after: `await ${other('server.close()')}` }],
+    ['if that hook first waits', { hook: null, after: `await ${other('await sleep(1000); server.close()')}` }],
+    ['if a longer hook closes the server', { hook: '', after: `await ${other('await sleep(1000); server.close()')}` }],
+    [
+      'if the hook of another cluster calls the leave',
+      { hook: null, leaveOn: [], after: `await ${other('server.close(); await cluster.leave()')}` },
+    ],
   ])('%s', async (_title, parts) => {
     const { sim, replies, get, stop } = await start(parts)
     await get(3000)
@@ -102,6 +115,24 @@ it.each([
   const { replies, get, stop } = await start(parts)
   await get(2000)
   expect([await stop(), replies]).toEqual([quietly(2), ['ROLLCALL_STATE']])
+})
+
+it('A hook that awaits the end of another cluster delays that until its warning', async () => {
+  const { stop } = await start({ hook: null, after: `await ${other('await cluster.closed')}` })
+  expect(await stop()).toEqual(quietly(20, { stderr: expect.stringContaining('onShutdown has not settled') }))
+})
+
+it('A reply that has ended, but is still being sent, arrives whole', async () => {
+  const after = `server.removeAllListeners('request').on('request', (_, response) => response.end(Buffer.alloc(20e6)))`
+  const { sim, stop } = await start({ after })
+  let length
+  await sim.call('m0', async () => {
+    const response = await fetch('http://m1:8080/')
+    setTimeout(() => response.bytes().then((bytes) => (length = bytes.length)), 1000)
+  })
+  expect(await stop()).toMatchObject({ status: 0, stderr: '' })
+  await sim.run(1000)
+  expect(length).toBe(20e6)
 })
 
 describe('The process does not wait for', () => {
