@@ -12,7 +12,7 @@ import { omittedBy } from './survey/unreached.ts'
 import type { Sides } from './survey/sides.ts'
 import { type Survey, survey } from './survey/survey.ts'
 import { seedOf } from './targets.ts'
-import { columns, counted, duration } from './text.ts'
+import { columns, counted, duration, namesText } from './text.ts'
 import { type Explained, explainRemovals, isBystander } from './why/causes.ts'
 
 export interface Removal {
@@ -22,6 +22,8 @@ export interface Removal {
   readonly ageMs: number
   /** Absent if it has not returned. */
   readonly returnedAfterMs?: number
+  /** Present if others still list that process: the members in whose view it is removed. */
+  readonly removedBy?: readonly string[]
 }
 
 const RECENT_MS = 3_600_000
@@ -68,31 +70,42 @@ export async function fetchRemovals(
 export function removalsOf(found: Survey): readonly Removal[] {
   return explainRemovals(found)
     .filter((removal) => removal.ageMs <= RECENT_MS && !isBystander(removal))
-    .map(summaryOf)
+    .map((removal) => ({ ...summaryOf(removal), ...dissentOf(removal, found) }))
+}
+
+function dissentOf({ byPeers, returned }: Explained, { listed }: Survey): Pick<Removal, 'removedBy'> {
+  if (returned !== undefined || !listed.some(({ instance }) => instance === byPeers[0].instance)) return {}
+  return { removedBy: byPeers.map(({ seenBy }) => seenBy).sort() }
+}
+
+/** What has become of a removed member, or nothing if it is gone. */
+export function outcomeText({ returnedAfterMs, removedBy }: Removal): string {
+  if (removedBy !== undefined) return `still runs; removed by ${escaped(namesText(removedBy))}`
+  return returnedAfterMs === undefined ? '' : `returned after ${duration(returnedAfterMs)}`
+}
+
+/** Graceful leaves are left out first, so that a deploy does not hide a failure. */
+export function shownRemovals(removals: readonly Removal[]): readonly Removal[] {
+  const isGraceful = ({ cause }: Removal): number => Number(cause === 'left')
+  const shown = new Set(removals.toSorted((one, other) => isGraceful(one) - isGraceful(other)).slice(0, MOST_SHOWN))
+  return removals.filter((removal) => shown.has(removal))
 }
 
 export function summaryOf({ name, address, cause, ageMs, returned }: Explained): Removal {
   return { name, address, cause, ageMs, ...(returned !== undefined && { returnedAfterMs: returned.afterMs }) }
 }
 
-/** A paragraph, or nothing. Graceful leaves are left out first, so that a deploy does not hide a failure. */
+/** A paragraph, or nothing. */
 export function removalLines(removals: readonly Removal[]): readonly string[] {
   if (removals.length === 0) return []
-  const isGraceful = ({ cause }: Removal): number => Number(cause === 'left')
-  const shown = new Set(removals.toSorted((one, other) => isGraceful(one) - isGraceful(other)).slice(0, MOST_SHOWN))
-  const rows = removals
-    .filter((removal) => shown.has(removal))
-    .map(({ name, address = '', cause, ageMs, returnedAfterMs }) => [
-      escaped(name),
-      escaped(address),
-      `${duration(ageMs)} ago`,
-      cause,
-      returnedAfterMs === undefined ? '' : `returned after ${duration(returnedAfterMs)}`,
-    ])
+  const rows = shownRemovals(removals).map((removal) => {
+    const { name, address = '', cause, ageMs } = removal
+    return [escaped(name), escaped(address), `${duration(ageMs)} ago`, cause, outcomeText(removal)]
+  })
   return [
     '',
     'removed in the last hour (`rollcall why NAME SEED` has the evidence):',
     ...columns(rows, 5).map((row) => row.trimEnd()),
-    ...(removals.length > shown.size ? [`and ${counted(removals.length - shown.size, 'other')}`] : []),
+    ...(removals.length > rows.length ? [`and ${counted(removals.length - rows.length, 'other')}`] : []),
   ]
 }

@@ -79,14 +79,14 @@ describe('The command rollcall', () => {
     expect(joined).toEqual([])
   })
 
-  it('names who has failed, and says whether it stopped responding or its process said that it ended', async () => {
+  it('names who has failed, once and with the cause', async () => {
     await using cluster = await pair()
     await cluster.all[1]?.close()
     await cluster.all[0]?.waitFor(({ length }) => length === 1)
     const { status, output } = await rollcall(['members', cluster.seed])
     expect([status, output]).toEqual([
       0,
-      expect.stringMatching(/failed in the last hour and not rejoined:\napi-2 .*stopped responding\n$/),
+      expect.stringMatching(/removed in the last hour.*\napi-2 .* ago +port-closed\n$/),
     ])
     const { members, failed } = JSON.parse((await rollcall(['members', cluster.seed, '--json'])).output) as Record<
       string,

@@ -42,7 +42,7 @@ describe('Those who departed', () => {
     expect(first.departed()[0]).toMatchObject({ instance: failed.self.instance, address: failed.self.address })
     await town.run(5000)
     expect(first.departed()[0]?.forMs).toBeGreaterThanOrEqual(5000)
-    expect(first.stats().members).toEqual({ alive: 2, suspect: 0, failed: 1, left: 1 })
+    expect(first.stats().members).toEqual({ alive: 2, suspect: 0, failed: 1, left: 1, hidden: 0 })
     await town.settled(first.close())
     expect(words(first)).toEqual(['m2 failed', 'm3 left'])
   })

@@ -92,6 +92,13 @@ it('an observer and a second cluster in the job fire nothing', async () => {
   expectAlerts({ ...steady(page([member, observer])), ...steady(page(await group(2), 'mail')) }, [])
 })
 
+it('a hidden peer fires only PeersHidden', async () => {
+  const [first] = await group(2)
+  const picky = await start({ seeds: [first.self.address], admit: ({ name }) => name !== first.self.name })
+  await first.waitFor(3)
+  expectAlerts(steady(page([first, picky])), ['PeersHidden'])
+})
+
 it('a member with a wrong seed fires NotJoined', async () => {
   expectAlerts(steady(page([await start({ seeds: [`127.0.0.1:${await freePort()}`] })])), ['NotJoined'])
 })

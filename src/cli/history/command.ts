@@ -8,11 +8,12 @@ import { splitLines } from '../survey/sides.ts'
 import { jsonText, print, printWrapped, widthOf } from '../text.ts'
 import { surveyLines } from '../why/report.ts'
 import { entriesOf } from './entries.ts'
+import { refusedIn } from './refusals.ts'
 import { historyLines, reportedEntry } from './report.ts'
 
 export const history: Command = command(
   {
-    what: 'Shows past partitions, outages, deploys and crash loops. It groups the removals that the members remember.',
+    what: 'Shows past partitions, outages, deploys and crash loops, and the processes that are being refused.',
     example: '10.0.0.1',
     operands: SEEDS,
     table: ARGUMENTS,
@@ -20,12 +21,14 @@ export const history: Command = command(
   async (values, { output, errors, surroundings = realSurroundings() }, seeds) => {
     const survey = await fetchSurvey(values, seeds, errors, surroundings)
     if (survey === undefined) return 'unreached'
-    const { accounts, sides, brokenLinks } = survey
+    const { accounts, sides, brokenLinks, hidden, lossy } = survey
     const found = entriesOf(survey)
     if (values.json) {
       printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
       const entries = found.map((entry) => reportedEntry(entry, surroundings.wallClock()))
-      print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), sides, brokenLinks })])
+      const refused = refusedIn(survey)
+      const states = { sides, brokenLinks, hidden, lossy, refused: refused.length > 0 ? refused : undefined }
+      print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), ...states })])
     } else print(output, historyLines(found, survey, output.isTTY === true ? widthOf(output) : Infinity))
     return accounts.length > 0 ? 'passed' : 'unreached'
   },

@@ -1,13 +1,16 @@
 /** The entries of `rollcall history` as text, and as JSON. */
 import { escaped } from '../../characters.ts'
 import { summaryOf } from '../removals.ts'
+import { hiddenLines } from '../survey/hidden.ts'
 import { partialLines } from '../survey/links.ts'
+import { lossLines } from '../survey/losses.ts'
 import { sidesText, splitLines } from '../survey/sides.ts'
 import type { Survey } from '../survey/survey.ts'
 import { columns, counted, duration, namesText, paragraphs, wrapped } from '../text.ts'
 import { endOf } from '../why/departures.ts'
 import { memoryLines, surveyLines } from '../why/report.ts'
 import { type Entry, hasSurvived, isFailure } from './entries.ts'
+import { refusedIn, refusedLines } from './refusals.ts'
 
 /** With two lines each, they fit on a screen. */
 const MOST_ENTRIES = 9
@@ -29,10 +32,15 @@ export function historyLines(entries: readonly Entry[], survey: Survey, width: n
     ...memoryLines(survey),
     ...surveyLines(survey),
   ]
-  const partial = partialLines(survey.brokenLinks).flatMap((line) => wrapped(line, width, 2))
+  const states = [
+    partialLines(survey.brokenLinks),
+    lossLines(survey.lossy),
+    hiddenLines(survey.hidden),
+    refusedLines(refusedIn(survey)),
+  ]
   return paragraphs([
     splitLines(survey.sides ?? []),
-    partial,
+    ...states.map((lines) => lines.flatMap((line) => wrapped(line, width, 2))),
     rows,
     notes.flatMap((note) => wrapped(escaped(note), width)),
   ])

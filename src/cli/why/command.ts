@@ -30,8 +30,8 @@ export const why: Command = command(
     const { subject, survey, verdict: found } = inquiry
     const notice = subject.name === asked.name ? [] : [escaped(`Taking ${asked.name} to mean ${subject.name}.`)]
     if (values.json) {
-      const { accounts, sides, brokenLinks } = survey
-      const { cause, fits, isUnknown, partialPartition } = found
+      const { accounts, sides, brokenLinks, lossy } = survey
+      const { cause, fits, isUnknown, partialPartition, hidden } = found
       const incidents = reportedIncidents(found, surroundings.wallClock())
       const matches = suffixMatches(survey, found)
       const candidates = matches.length > 1 ? matches : undefined
@@ -47,6 +47,8 @@ export const why: Command = command(
           candidates,
           partialPartition,
           brokenLinks,
+          hidden: hidden.length > 0 ? hidden : undefined,
+          lossy,
         }),
       ])
     } else {

@@ -33,6 +33,15 @@ export const STARVED = 'starved'
 /** Since that time, and still, the sender reaches that peer only through others. */
 export const INDIRECT = 'indirect'
 
+/** Since that time, and still, that option of the sender hides that peer. `count` is the number of all its hidden peers. */
+export const HIDDEN = { admit: 'hidden-admit', readMetadata: 'hidden-metadata' } as const
+
+/** Since that time, and still, the sender loses packets. `count` is the percentage of its round trips that fail. */
+export const LOSSY = 'lossy'
+
+/** The causes that describe the present. Their items precede all others in a reply. */
+export const STATES: readonly string[] = [INDIRECT, LOSSY, ...Object.values(HIDDEN)]
+
 /** The time since which the sender has every removal. */
 export const HORIZON = 'horizon'
 
