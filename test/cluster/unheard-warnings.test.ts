@@ -70,3 +70,26 @@ it.each([undefined, () => {}])('never does so for a simulated member (service: %
   await sim.run(317)
   expect([handler.mock.calls.length, codes()]).toEqual([1, []])
 })
+
+it.each([
+  ['a method', (on, fail) => on.method('save').handle(fail), (by) => by.method('save').call(by.self.name, 1)],
+  ['ask()', (on, fail) => on.on('message', fail), (by) => by.ask(by.self.name, 1, { local: true })],
+])(
+  'passes on what the handler of %s throws after close(), although warnings have a handler',
+  async (_, listen, call) => {
+    const codesHeard = []
+    const cluster = misconfigured().on('warning', ({ code }) => codesHeard.push(code))
+    const [begun, saved] = [Promise.withResolvers(), Promise.withResolvers()]
+    listen(cluster, () => (begun.resolve(), saved.promise))
+    await cluster.start()
+    call(cluster).catch(() => {})
+    await begun.promise
+    await cluster.close()
+    saved.reject(new Error('the disk is full'))
+    await vi.waitUntil(() => codes().length > 0)
+    expect(emitWarning.mock.calls).toMatchObject([
+      [expect.stringContaining('the disk is full'), { code: 'ROLLCALL_REMOTE' }],
+    ])
+    expect(codesHeard).not.toContain('ROLLCALL_REMOTE')
+  },
+)

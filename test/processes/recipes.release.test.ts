@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { Cluster } from '../../src/index.ts'
 import { freePort } from '../sim/node/differential/sockets.ts'
 import { LAST_RELEASE, load, rootOf } from '../compatibility/builds.ts'
 import { withServer } from '../examples/backends/servers.ts'
@@ -20,6 +21,8 @@ const HOST = '127.0.0.1'
 const SIZE = 3
 const REPLACEMENTS = 6
 const REQUEST_INTERVAL_MS = 50
+/** Of 50 ms each, on one connection. */
+const BACKLOG_ROWS = 300
 /** Each order takes its time, so that requests are open at every signal. */
 const SCHEMA = `
   CREATE TABLE orders (id text PRIMARY KEY);
@@ -75,6 +78,8 @@ async function post(pod, id) {
   }
 }
 
+const podsOf = (cluster) => cluster.peers().filter(({ name }) => name !== 'old' && name !== 'dispatcher')
+
 class Rollout {
   /** Every process, oldest first. */
   pods = []
@@ -86,10 +91,15 @@ class Rollout {
   charges = []
   /** The orders that the old member has got. */
   heard = new Set()
+  /** The rows of `work` that accepted messages must end in. */
+  owed = []
+  /** How many jobs `send()` has accepted for a member that was leaving. */
+  lateJobs = 0
   #open: Promise<void>[] = []
 
-  constructor(old, databaseUrl) {
+  constructor(old, dispatcher, databaseUrl) {
     this.old = old
+    this.dispatcher = dispatcher
     this.env = { HOST, UDP_PORT: '0', DATABASE_URL: databaseUrl, ROLLCALL_KEY: ORDINARY_KEY }
     old.topic('orders').subscribe((id) => this.heard.add(id))
   }
@@ -103,9 +113,17 @@ class Rollout {
     onTestFinished(() => kill(child))
     createInterface(child.stdout).on('line', (line) => pod.begun.push(`${name} ${line}`))
     this.pods.push(pod)
-    await this.old.waitFor(this.serving.length + 2, { timeoutMs: 30_000 })
+    await this.old.waitFor(this.serving.length + 3, { timeoutMs: 30_000 })
     await expect.poll(() => post(pod, `first-${name}`), { timeout: 30_000 }).toBe(201)
     this.serving.push(pod)
+  }
+
+  /** Its subscriber, which has no `concurrency`, is then 15 s behind. */
+  async putBehind({ name }) {
+    for (let id = 0; id < BACKLOG_ROWS; id++) {
+      await this.old.topic(`rows of ${name}`).publish(id)
+      this.owed.push(`${name} row ${id}`)
+    }
   }
 
   async stop(pod) {
@@ -120,6 +138,7 @@ class Rollout {
     let count = 0
     const timer = setInterval(() => {
       this.#open.push(this.#order(++count), this.#charge(count))
+      this.#dispatch(count)
     }, REQUEST_INTERVAL_MS)
     onTestFinished(() => clearInterval(timer))
     return () => (clearInterval(timer), Promise.all(this.#open))
@@ -131,23 +150,37 @@ class Rollout {
     if (status !== undefined) this.requests.push({ id: `order-${number}`, status, isLate: pod.isStopping === true })
   }
 
+  /** The old member keeps to the advice of its release, and skips members that are leaving. */
+  #dispatch(number) {
+    for (const sender of [this.dispatcher, this.old])
+      for (const { name, leaving } of podsOf(sender)) {
+        const job = `${sender.self.name}-${number}`
+        if ((leaving && sender === this.old) || !sender.send(name, job)) continue
+        this.owed.push(`${name} job ${job}`)
+        if (leaving) this.lateJobs++
+      }
+  }
+
   async #charge(number) {
-    const peers = this.old.peers().filter(({ leaving }) => !leaving)
+    const peers = podsOf(this.old).filter(({ leaving }) => !leaving)
     const call = this.old.method('charge').call(peers[number % peers.length].name, number)
     this.charges.push(await call.then(() => 'ok', String))
   }
 }
 
-async function deploy(databaseUrl, database) {
-  const { Cluster } = load(LAST_RELEASE)
-  await using old = new Cluster({ name: 'old', host: HOST, port: 0, keys: ORDINARY_KEY })
+async function deploy(databaseUrl, database, hasBacklog) {
+  const options = { host: HOST, port: 0, keys: ORDINARY_KEY }
+  await using old = new (load(LAST_RELEASE).Cluster)({ ...options, name: 'old' })
   const reasons = []
   await old.on('leave', (_, reason) => reasons.push(reason)).start()
-  const rollout = new Rollout(old, databaseUrl)
+  await using dispatcher = new Cluster({ ...options, name: 'dispatcher', seeds: [old.self.address] })
+  await dispatcher.start()
+  const rollout = new Rollout(old, dispatcher, databaseUrl)
   for (let count = 0; count < SIZE; count++) await rollout.add()
   const endLoad = rollout.startLoad()
   await sleep(1000)
   for (let count = 0; count < REPLACEMENTS; count += 2) {
+    if (hasBacklog) await rollout.putBehind(rollout.serving[0])
     // The second signal comes while its member still handles the first one's `leave`.
     for (const pod of rollout.serving.slice(0, 2)) await rollout.stop(pod)
     while (rollout.serving.length < SIZE) await rollout.add()
@@ -155,7 +188,7 @@ async function deploy(databaseUrl, database) {
   await endLoad()
   for (const pod of [...rollout.serving]) await rollout.stop(pod)
 
-  const { pods, requests, charges, heard } = rollout
+  const { pods, requests, charges, heard, owed, lateJobs } = rollout
   const column = async (query) => new Set((await database.query({ text: query, rowMode: 'array' })).rows.flat())
   const [saved, done] = [await column('SELECT id FROM orders'), await column('SELECT done FROM work')]
   const begun = pods.flatMap((pod) => pod.begun)
@@ -163,31 +196,42 @@ async function deploy(databaseUrl, database) {
   const late = requests.filter(({ isLate }) => isLate).length
   console.log(
     `${pods.length} stops; ${requests.length} requests, ${late} of them ended after a signal; ${charges.length} calls;`,
-    `handlers: ${countOf('order')} of orders, ${countOf('charge')} of calls, ${countOf('leave')} of leaves`,
+    `handlers: ${countOf('order')} of orders, ${countOf('charge')} of calls, ${countOf('leave')} of leaves;`,
+    `${owed.length} jobs and rows, ${lateJobs} of them sent to a leaving member`,
   )
   expect(await Promise.all(pods.map(async ({ errors }) => errors))).toEqual(pods.map(() => ''))
   expect(pods.map(({ child }) => child.exitCode)).toEqual(pods.map(() => 0))
   expect(requests.filter(({ id, status }) => status !== 201 || !saved.has(id) || !heard.has(id))).toEqual([])
   expect(charges.filter((outcome) => outcome !== 'ok')).toEqual([])
   expect(begun.filter((line) => !done.has(line))).toEqual([])
+  expect(owed.filter((line) => !done.has(line))).toEqual([])
   expect(reasons).toEqual(pods.map(() => 'left'))
-  expect(Math.min(late, countOf('order'), countOf('charge'), countOf('leave'))).toBeGreaterThanOrEqual(REPLACEMENTS)
+  expect(Math.min(late, lateJobs, countOf('order'), countOf('charge'), countOf('leave'))).toBeGreaterThanOrEqual(
+    REPLACEMENTS,
+  )
 }
 
-const CASES = Object.keys(RECIPES).flatMap((recipe) => [false, true].map((thread) => [recipe, thread]))
+const CASES = [false, true].flatMap((thread) => [
+  ...Object.keys(RECIPES).map((recipe) => [recipe, thread, false]),
+  ['The HTTP and database recipe', thread, true],
+])
 
-it.each(CASES)('%s loses nothing (thread: %s)', { timeout: 240_000 }, async (recipe, thread) => {
-  project.write('service.mjs', edited(RECIPES[recipe], 'leaveOn:', `thread: ${thread}, leaveOn:`))
-  const { Client } = createRequire(join(project.folder, 'package.json'))('pg')
-  await withServer('postgres', async (address) => {
-    const url = `postgres://postgres@${address}/postgres`
-    const database = new Client(url)
-    await database.connect()
-    try {
-      await database.query(SCHEMA)
-      await deploy(url, database)
-    } finally {
-      await database.end()
-    }
-  })
-})
+it.each(CASES)(
+  '%s loses nothing (thread: %s, backlog: %s)',
+  { timeout: 240_000 },
+  async (recipe, thread, hasBacklog) => {
+    project.write('service.mjs', edited(RECIPES[recipe], 'leaveOn:', `thread: ${thread}, leaveOn:`))
+    const { Client } = createRequire(join(project.folder, 'package.json'))('pg')
+    await withServer('postgres', async (address) => {
+      const url = `postgres://postgres@${address}/postgres`
+      const database = new Client(url)
+      await database.connect()
+      try {
+        await database.query(SCHEMA)
+        await deploy(url, database, hasBacklog)
+      } finally {
+        await database.end()
+      }
+    })
+  },
+)

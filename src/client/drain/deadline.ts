@@ -49,6 +49,8 @@ export class Deadline {
   }
 
   onFinished(consumer: string): void {
+    // A call that blocks the event loop gives extend() no turn.
+    if (this.isWorkOverdue) this.#since = Math.max(this.#since, this.#finishedAt.get(consumer) ?? -Infinity)
     this.#finishedAt.set(consumer, this.#clock.now())
   }
 

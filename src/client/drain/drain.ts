@@ -23,14 +23,16 @@ import type { Command, LeaveCommand } from '../../runtime/port.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
 import type { View } from '../view.ts'
 import type { Warn } from '../warn.ts'
-import { Deadline, DEPARTURE_MS } from './deadline.ts'
+import { Deadline, DEPARTURE_MS, HANDLER_MS } from './deadline.ts'
 import { Fences } from './fences.ts'
-import { AWAITED, type DrainPhase, STAGE, stageOf, type WorkKind } from './stages.ts'
+import { AWAITED, type DrainPhase, STAGE, type Stage, stageOf, type WorkKind } from './stages.ts'
 import type { Ticket } from './tickets.ts'
 import { ANY_HANDLER, Registry, type Work } from './work.ts'
 
 /** No event says that a lease's job is no longer awaited. */
 const RECHECK_MS = 1000
+/** The runtime's deadline moves in steps of this time, so that not every call costs a command. */
+const RUNTIME_STEP_MS = 100
 
 const DROPPED = 'has dropped accepted messages that never reached their handler'
 const NO_AWAIT = '; a handler must not await leave()'
@@ -73,6 +75,8 @@ export class Drain {
   /** Both are undefined before leave(). */
   #host: LeaveHost | undefined
   #deadline: Deadline | undefined
+  /** When the runtime ends the drain by itself, since a handler may block this thread. */
+  #runtimeDeadline = Infinity
   #failure: RollcallError | undefined
   /** As the runtime knows it. */
   #isWorking = false
@@ -223,6 +227,7 @@ export class Drain {
       this.#fences.awaitFirst(this.#peers)
       host.onDrain()
       this.#postDrain(this.#workLeftMs)
+      if (!this.#deadline.isFixed) this.#work.onFinished = this.#onFinished
     } else this.depart()
     if (!this.#isOver) this.#work.onChange = this.#onChange
     inStartContext(surroundings, () => {
@@ -340,7 +345,15 @@ export class Drain {
 
   #postDrain(forMs: number): void {
     const [host, deadline] = [this.#host as LeaveHost, this.#deadline as Deadline]
+    this.#runtimeDeadline = this.#context.surroundings.now() + forMs
     host.post({ type: 'drain', forMs, leave: leaveCommand(host, deadline.departureMs) })
+  }
+
+  readonly #onFinished = (consumer: string, stage: Stage): void => {
+    if (stage > (AWAITED[this.#phase] ?? -1)) return
+    this.#deadline?.onFinished(consumer)
+    if (this.#runtimeDeadline < this.#context.surroundings.now() + HANDLER_MS)
+      this.#postDrain(HANDLER_MS + RUNTIME_STEP_MS)
   }
 
   /** Messages that have not come as far as a handler's queue may be for any handler. */

@@ -54,11 +54,13 @@ export class Registry {
     return counts
   }
 
-  /** The consumers that have calls or messages to finish. */
+  /** The consumers that have calls or messages to finish, apart from late ones. */
   get busy(): ReadonlySet<string | typeof ANY_HANDLER> {
-    const busy = new Set<string | typeof ANY_HANDLER>(this.#running.keys())
+    const isDue = (stage: Stage | undefined): boolean => stage !== undefined && stage < STAGE.late
+    const busy = new Set<string | typeof ANY_HANDLER>()
+    for (const [consumer, { earliest }] of this.#running) if (isDue(earliest)) busy.add(consumer)
     for (const { ticket, consumer, waitsFor = consumer } of this.#entries)
-      if (waitsFor !== undefined && ticket !== undefined && ticket < STAGE.late) busy.add(waitsFor)
+      if (waitsFor !== undefined && isDue(ticket)) busy.add(waitsFor)
     return busy
   }
 

@@ -11,8 +11,8 @@ import type { Probe } from './prober.ts'
 /** Probe intervals between two conflicts. For the same rival this doubles each time. */
 export const CONFLICT_BACKOFF_INTERVALS = 10
 
-/** A holder that is leaving gives up its name within the default limit of a leave. */
-const LEAVER_WAIT_MS = 9000
+/** A leave with a backlog has no limit of its own. This is twice what Kubernetes allows it by default. */
+const LEAVER_WAIT_MS = 60_000
 
 export interface NameConflictParts {
   /** See `EngineOptions`. */

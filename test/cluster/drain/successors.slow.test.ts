@@ -12,9 +12,10 @@ describe('A successor of the same name', () => {
 
   it.each([
     ['on another host, during the drain', 'elsewhere', 'update', 0],
+    ['on another host, during a drain of 20 s', 'elsewhere', 'update', 0, 20_000],
     ['on another host, at the leave event', 'elsewhere', 'leave', 0],
     ['on the same port, 300 ms after the leave event', name, 'leave', 300],
-  ])('joins if it starts %s', async (_title, host, event, afterMs) => {
+  ])('joins if it starts %s', async (_title, host, event, afterMs, workMs = 6000) => {
     const town = new Town()
     const [caller] = await town.members(2, ordinaryOptions('caller'))
     const options = { ...ordinaryOptions(name), seeds: [caller.self.address] }
@@ -23,11 +24,11 @@ describe('A successor of the same name', () => {
     first.method('work').handle(() => new Promise((resolve) => (finish = resolve)))
     await town.settled(Promise.all([first.start(), caller.waitFor(name)]))
     const story = storyOf(caller, name)
-    const reply = caller.method('work').call(name, 1)
+    const reply = caller.method('work').call(name, 1, { timeoutMs: 30_000 })
     const seen = new Promise((resolve) => caller.once(event, resolve))
     await town.run(100)
-    void first.leave()
-    town.process('clock').timer(6000, () => finish('done'), { unref: false })
+    void first.leave({ timeoutMs: 30_000 })
+    town.process('clock').timer(workMs, () => finish('done'), { unref: false })
     await town.settled(seen)
     await town.run(afterMs)
     expect(await town.settled(town.make(name, options, host).start())).toMatchObject({ joined: true })

@@ -10,5 +10,11 @@ export function addWork(cluster, database) {
   }
   cluster.topic('orders').subscribe((id) => work('order', id, 200), { concurrency: 16 })
   cluster.method('charge').handle((id) => work('charge', id, 300))
+  cluster.on('message', ({ data }) => work('job', data, 200))
+  // All calls begin at once, and wait for one connection.
+  let connection = Promise.resolve()
+  cluster
+    .topic(`rows of ${process.env.NAME}`)
+    .subscribe((id) => (connection = connection.then(() => work('row', id, 50))))
   cluster.on('leave', ({ name }) => work('leave', name, 2500))
 }
