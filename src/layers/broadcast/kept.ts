@@ -30,6 +30,8 @@ export interface Kept {
   toldFrom: Instant
   /** It is so much older if a jump of the wall clock was a suspend. */
   jumpMs?: number
+  /** Defined if it was too old to deliver while this member's own age was in doubt: when it was said, by the age it came with. */
+  undeliveredFrom?: Instant | undefined
   /** Whom it is still to be sent to. Bound: `broadcastSends`, and those reminded of a question. */
   readonly targets: Entry[]
 }

@@ -110,6 +110,11 @@ export class Absences implements Task {
     return now - this.#started.now + this.#suspendedMs + unnoticedMs
   }
 
+  /** Whether the wall clock has jumped since the last accusation, so that the next may add to the age. */
+  hasUnconfirmedJump(now: Instant): boolean {
+    return jumpMs(this.#accused, this.#read(now)) !== 0
+  }
+
   /** The length of the confirmed suspends since that instant. */
   suspendedMsSince(since: Instant): number {
     return this.#suspends.reduce((sum, { forMs, at }) => (at > since ? sum + forMs : sum), 0)

@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { suspicionSpan } from '../../../src/protocol/settings/formulas.ts'
+import { profileSettings } from '../../../src/protocol/settings/settings.ts'
+import { ordinaryOptions } from '../../ordinary.ts'
 
 function heardBy(cluster) {
   const heard = []
@@ -96,4 +99,67 @@ it.each([1, 2, 3])('A clock step replays nothing to a newcomer that bad links ge
   void sim.cluster('m0').broadcast('after')
   await sim.run(9000)
   expect(heard).toEqual(['after'])
+})
+
+describe('A newcomer whose wall clock jumps by 20 s', () => {
+  /**
+   * Peers repair a broadcast that is up to a second older than the member believes itself to be. These are 500 ms apart,
+   * so some arrive before an accusation can show what the jump was.
+   */
+  async function broadcastFor(sim, label, count) {
+    const said = Array.from({ length: count }, (_, index) => `${label} ${index}`)
+    for (const data of said) {
+      void sim.cluster('m0').broadcast(data)
+      await sim.run(500)
+    }
+    return said
+  }
+
+  async function newcomer() {
+    const options = (name) => ({ ...ordinaryOptions(name), ...(name !== 'job' && { suspicionFactor: 40 }) })
+    const sim = new Simulation({ seed: 1, members: 3, warm: true, options })
+    onTestFinished(() => sim[Symbol.asyncDispose]())
+    await sim.run(100)
+    await broadcastFor(sim, 'before', 30)
+    // Even an unconfirmed jump adds the time of a removal to the member's age.
+    await sim.run(1000 + suspicionSpan(profileSettings('lan'), 4).leastMs)
+    sim.add('job')
+    await sim.run(1)
+    const heard = heardBy(sim.cluster('job'))
+    await sim.run(100)
+    return { sim, heard }
+  }
+
+  it('gets every broadcast from during a suspend, although the accusation comes late', async () => {
+    const { sim, heard } = await newcomer()
+    let dropped = () => true
+    sim.on('packet', ({ to, kind }) => (to === 'job' && dropped(kind) ? 'drop' : undefined))
+    sim.suspend('job', 20_000)
+    const said = await broadcastFor(sim, 'during', 40)
+    dropped = (kind) => kind !== 'broadcast' && kind !== 'heard'
+    // A member that keeps a broadcast asks its peers for more.
+    await sim.run(10)
+    void sim.cluster('job').broadcast('own')
+    await sim.run(1500)
+    expect(heard.length).toBeGreaterThan(1)
+    expect(heard.length).toBeLessThan(said.length)
+    dropped = () => false
+    await sim.run(10_000)
+    expect(heard).toHaveLength(said.length)
+    expect(new Set(heard)).toEqual(new Set(said))
+  })
+
+  it.each([[[20_000]], [[20_000, -20_000]], [[-20_000]]])(
+    'gets none from before its start after steps of %j ms',
+    async (stepsMs) => {
+      const { sim, heard } = await newcomer()
+      const said = []
+      for (const stepMs of stepsMs) {
+        sim.leapWallClock('job', stepMs)
+        said.push(...(await broadcastFor(sim, `after ${stepMs}`, 6)))
+      }
+      await sim.run(10_000)
+      expect(heard).toEqual(said)
+    },
+  )
 })
