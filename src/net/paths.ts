@@ -1,8 +1,9 @@
 /**
- * Chooses the source port for each destination, to get around stale NAT state.
+ * Chooses the source port for each destination, to get around a flow that is dropped.
  *
  * A NAT pins each UDP flow to one backend, and every datagram renews the entry. When a container restarts behind a
  * published port, the flow from our main port leads to the dead container for as long as we keep probing it.
+ * A broken path of a multipath network drops single flows too, often in one direction only.
  *
  * ```
  *   direct ── no reply ──► requests are copied ── reply at that port ──► detour: all traffic leaves from that
@@ -57,8 +58,8 @@ export class Paths<Socket> {
     return this.#detourTo(to)?.socket ?? this.#main
   }
 
-  /** The sockets for a request, the preferred one first: a receiver with keys drops the second copy as a replay. */
-  socketsForRequest(to: Address, now: number): readonly Socket[] {
+  /** The sockets for a request, the preferred one first. */
+  socketsForRequest(to: Address, now: number): readonly [Socket, Socket?] {
     const detour = this.#detourTo(to)
     if (detour !== undefined && now >= detour.retryMainAt) {
       detour.retryMainAt = now + FLOW_EXPIRY_MS

@@ -97,11 +97,13 @@ class UdpTransport implements Transport {
     socket.on('error', (cause) => this.#receiveFailed(cause))
   }
 
-  send(to: Address, bytes: Uint8Array, message?: Message, mayCopy = false): void {
+  send(to: Address, bytes: Uint8Array, message?: Message, encodeCopy?: () => Uint8Array): void {
     if (this.#closed !== undefined) return
     if (message?.kind === 'stream') return this.#sendData(this.#paths.socketFor(to), to, bytes)
-    if (!mayCopy) return this.#sendOrOverflow(this.#paths.socketFor(to), to, bytes)
-    for (const socket of this.#paths.socketsForRequest(to, performance.now())) this.#sendOrOverflow(socket, to, bytes)
+    if (encodeCopy === undefined) return this.#sendOrOverflow(this.#paths.socketFor(to), to, bytes)
+    const [preferred, other] = this.#paths.socketsForRequest(to, performance.now())
+    this.#sendOrOverflow(preferred, to, bytes)
+    if (other !== undefined) this.#sendOrOverflow(other, to, encodeCopy())
   }
 
   sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void {

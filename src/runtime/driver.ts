@@ -147,7 +147,7 @@ export class Driver {
   #forward(to: Address, bytes: Uint8Array, { message }: Packet): void {
     if (this.#transport.waits?.(this.#passable) === true) return
     this.#counters.countSent(message.kind, bytes.length)
-    this.#transport.send(to, bytes, message, false)
+    this.#transport.send(to, bytes, message)
   }
 
   /**
@@ -235,7 +235,7 @@ export class Driver {
       const bytes = this.#codec.encode(packet)
       this.#counters.countSent(packet.message.kind, bytes.length)
       if (freshWaitMs !== undefined) this.#transport.sendFresh(to, bytes, freshWaitMs)
-      else if (connectedPing === undefined) this.#transport.send(to, bytes, packet.message, mayCopy(packet))
+      else if (connectedPing === undefined) this.#transport.send(to, bytes, packet.message, mayCopy(packet) ? () => this.#codec.encode(packet) : undefined)
       else this.#transport.sendConnected(to, bytes, () => this.input((engine, now) => engine.refused(connectedPing, now)))
     }
   }

@@ -19,8 +19,8 @@ export class LoopbackPair implements Transport {
     this.#ipv6 = ipv6
   }
 
-  send(to: Address, bytes: Uint8Array, message?: Message, mayCopy?: boolean): void {
-    this.#transportFor(to).send(to, bytes, message, mayCopy)
+  send(to: Address, bytes: Uint8Array, message?: Message, encodeCopy?: () => Uint8Array): void {
+    this.#transportFor(to).send(to, bytes, message, encodeCopy)
   }
 
   sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void {

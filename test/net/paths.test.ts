@@ -54,7 +54,7 @@ describe('a silent destination', () => {
     const clock = vi.spyOn(performance, 'now')
     for (const now of [0, TRIAL_AFTER_MS]) {
       clock.mockReturnValue(now)
-      sender.send(peer.bound, bytesOf('x'), 'ping', mayCopy)
+      sender.send(peer.bound, bytesOf('x'), 'ping', mayCopy ? () => bytesOf('y') : undefined)
     }
     clock.mockRestore()
     expect(spares).toHaveLength(ports)

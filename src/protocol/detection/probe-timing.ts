@@ -61,7 +61,8 @@ export class ProbeTiming {
   /** The target itself has acked an open probe. `entry` is defined if the table still shows that instance. */
   onDirectAck(probe: Probe, sequence: Sequence, entry: Entry | undefined, now: Instant): void {
     this.#ackDelays.onAck(probe, sequence, now)
-    if (sequence !== probe.sequence) this.#parts.replyTimes.onLoss()
+    // An ack to a repeated ping shows a loss, and not how long the path is.
+    if (sequence !== probe.sequence) return this.#parts.replyTimes.onLoss()
     if (entry === undefined || probe.isRepeat) return
     this.#sample(entry, probe, sequence, now)
     const roundTripMs = this.#slowPaths.onAck(entry.name, now - probe.startedAt)
