@@ -43,10 +43,10 @@ export class Traffic<S, M> {
   listen(host: string): void {
     if (this.#kinds.size === 0 || this.#backends.includes(host)) return
     const cluster = this.#sim.cluster(host)
-    cluster.on('message', ({ data, from, reply }) => {
+    cluster.onInternal('message', ({ data, from, reply }) => {
       if (this.#receive(cluster, data, from.name)?.call === 'ask') reply(data)
     })
-    cluster.on('warning', (warning) => this.#sim.checks?.observeState(cluster, { type: 'warning', warning }))
+    cluster.onInternal('warning', (warning) => this.#sim.checks?.observeState(cluster, { type: 'warning', warning }))
     if (isObserver(cluster)) return
     this.#leases.vote(cluster)
     if (this.#kinds.has('presence')) this.#watchPresence(cluster)

@@ -1,5 +1,6 @@
 /** What users write by habit from other libraries works, or is told the fix. */
 import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
 import { Cluster, ownersOf } from '../../src/index.ts'
 import { ORDINARY_KEY } from '../ordinary.ts'
 import { KEY, NO_SEED, OPTIONS, tryStart } from '../runtime/start-table.ts'
@@ -23,6 +24,31 @@ it.each([
 
 it('ownersOf() with a number is told the option', () => {
   expect(() => ownersOf([], 'user:7', 2)).toThrow('write ownersOf(members, key, { count: 2 })')
+})
+
+it('JSON.stringify() of a cluster gives what console.log() shows, and no key', () => {
+  const cluster = new Cluster({ name: 'api-1', host: '127.0.0.1', port: 7001, keys: ORDINARY_KEY })
+  expect(JSON.stringify(cluster)).toBe('{"name":"api-1","state":"idle","address":"127.0.0.1:7001","size":1}')
+})
+
+it.each([
+  [undefined, []],
+  ['leave', ['message']],
+  ['message', ['leave', 'leave']],
+])('removeAllListeners(%s) leaves the handlers %j, and no waiter is lost', async (name, kept) => {
+  await using sim = new Simulation({ seed: 1, members: 2, warm: true })
+  await sim.run(100)
+  const [cluster, seen] = [sim.cluster('m0'), []]
+  for (const event of ['leave', 'message']) cluster.on(event, () => void seen.push(event))
+  cluster.once('leave', () => void seen.push('leave'))
+  const alone = cluster.waitFor((members) => members.length === 1)
+  expect(cluster.removeAllListeners(name)).toBe(cluster)
+  sim.cluster('m1').send('m0', 'hello')
+  await sim.run(100)
+  sim.crash('m1')
+  await sim.settle(alone)
+  expect(seen).toEqual(kept)
+  expect(() => cluster.removeAllListeners('left')).toThrow('there is no event "left"')
 })
 
 describe('start()', () => {
@@ -66,10 +92,4 @@ it('A loop over a cluster is told of events()', async () => {
     code: OPTIONS,
     message: expect.stringContaining('cluster.events()'),
   })
-})
-
-it('The JSON of a cluster has no internal field, and no key', () => {
-  const json = JSON.stringify(new Cluster({ keys: ORDINARY_KEY }, new FakeSurroundings()))
-  expect(Object.keys(JSON.parse(json))).toEqual(['keys', 'presence'])
-  expect(json).not.toContain(ORDINARY_KEY)
 })

@@ -286,7 +286,7 @@ const OTHERS: Record<string, Call> = {
     run: addAndRemoveHandlers,
     covers: ['Cluster', 'Topic', 'Presence', 'Lease']
       .flatMap((owner) => [`${owner}.on`, `${owner}.once`, `${owner}.off`])
-      .concat('Cluster.removeListener'),
+      .concat('Cluster.removeListener', 'Cluster.removeAllListeners'),
   },
   'every read': { run: (s) => Object.values(READS).map((each) => each(s)), covers: Object.keys(READS) },
 }
@@ -364,4 +364,5 @@ function addAndRemoveHandlers({ cluster, lease, check }: Subject): void {
     emitter?.on(event, removed).off(event, removed)
     emitter?.once(event, removed).removeListener(event, removed)
   }
+  cluster.on('change', () => check(false, 'a handler runs after removeAllListeners()')).removeAllListeners('change')
 }

@@ -27,7 +27,7 @@ export class ForeignWarnings<S, M> {
   after(step: Step): void {
     if ((step.do !== 'add' && step.do !== 'restart') || !this.#hosts.includes(step.host)) return
     const cluster = this.#sim.cluster(step.host)
-    cluster.on('warning', ({ message }) => {
+    cluster.onInternal('warning', ({ message }) => {
       if (SEED_ADDRESSES.has(cluster.self.host)) return
       this.#first ??= `${step.host} is of another cluster and only inherited an address, but warned at ${this.#sim.now.toFixed(3)} ms: ${message}`
     })
