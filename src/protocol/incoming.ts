@@ -36,6 +36,7 @@ function dispatch(parts: IncomingParts, received: Received, now: Instant): void 
     case 'ack':
       return parts.acks.route(message, received, now)
     case 'nack':
+      parts.detector.loss.onReply(message.sequence, sender.name, now)
       if (!parts.detector.results.onNack(message.sequence, now)) parts.counters.ignored.unexpected++
       return
     case 'ping-req':

@@ -52,6 +52,23 @@ describe('A hidden member', () => {
   })
 })
 
+it('why and history name a host that loses packets, until it has recovered', async () => {
+  const { sim, why, history } = await started(['a', 'b', 'c', 'd', 'e'])
+  const lose = (loss) => {
+    for (const peer of ['a', 'b', 'c', 'd', OPERATOR]) {
+      sim.link(peer, 'e', { loss })
+      sim.link('e', peer, { loss })
+    }
+  }
+  lose(0.3)
+  await sim.run(180_000)
+  for (const text of [(await why('e')).text, (await why('b')).text, await history()])
+    expect(text).toMatch(/^e is losing packets: [3-6]\d % of its latest round trips failed.*\sRemedy/)
+  lose(0)
+  await sim.run(180_000)
+  expect((await why('e')).text + (await history())).not.toContain('losing')
+})
+
 describe('history', () => {
   it.each([
     ['wrong-key', { keys: ['cd'.repeat(32)] }],

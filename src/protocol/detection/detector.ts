@@ -25,6 +25,7 @@ import { BrokenLinks, type BrokenLinksParts } from './broken-links.ts'
 import { Helpers, type HelpersParts } from './helpers.ts'
 import { Isolation } from './isolation.ts'
 import { NameConflict, type NameConflictParts } from './name-conflict.ts'
+import { PacketLoss } from './packet-loss.ts'
 import { PROBE_POLICIES, type ProbeCause } from './probe-policy.ts'
 import { ProbeResults, type ProbeResultsParts } from './probe-results.ts'
 import { ProbeSender, type ProbeSenderParts } from './probe-sender.ts'
@@ -69,6 +70,7 @@ export class Detector {
   readonly isolation: Isolation
   readonly conflict: NameConflict
   readonly search: Search
+  readonly loss: PacketLoss
   readonly #parts: DetectorParts
   readonly #prober = new Prober()
   readonly #timing: ProbeTiming
@@ -89,7 +91,8 @@ export class Detector {
     this.#timing = new ProbeTiming(parts)
     this.helpers = new Helpers(parts)
     this.links = new BrokenLinks(parts, this.helpers)
-    this.sender = new ProbeSender(parts, this.#prober, this.helpers)
+    this.loss = new PacketLoss(parts)
+    this.sender = new ProbeSender(parts, this.#prober, this.helpers, this.loss)
     this.isolation = new Isolation(parts, now)
     this.conflict = new NameConflict(parts, (rival, at) => void this.#begin('namesake', rival, undefined, at))
     this.search = new Search(parts, {
@@ -232,6 +235,7 @@ export class Detector {
   /** This process has stalled for `lateMs` (W2). */
   stalled(lateMs: number, now: Instant): void {
     this.#timing.onStall()
+    this.loss.onStall()
     for (const probe of this.#prober.onStall(lateMs)) this.#restart(probe, now)
   }
 
@@ -239,6 +243,7 @@ export class Detector {
   #round(now: Instant): void {
     const { settings, rotation, members, health } = this.#parts
     members.forgetOutdated(now)
+    this.loss.onRound(now)
     // Missed rounds are skipped: a burst of probes after a stall would only detect the stall.
     const intervalMs = settings.probeIntervalMs * health.factor
     this.#nextRound = later(now, intervalMs - ((now - this.#nextRound) % intervalMs))

@@ -50,6 +50,7 @@ export class AckRouter {
     const isDirect = ack.relayed === undefined
     const target = ack.relayed ?? packet.sender
     const helper = isDirect ? undefined : packet.sender.name
+    detector.loss.onReply(sequence, packet.sender.name, now)
     if (detector.links.nextAt !== Infinity && detector.links.onAck(sequence, target, helper, now)) return
     if (recipient !== undefined) return this.#onIntroductionAck(recipient, ack, received, now)
     if (relays.onAck(sequence, target, now)) return

@@ -196,7 +196,7 @@ it('A loss of 20 % is not reported as a broken link', async () => {
     await sim.run(500)
   }
   expect(relaysOf(sim)).not.toEqual([])
-  expect(sim.warnings).toEqual([])
+  expect(sim.warnings.filter(({ message }) => !message.startsWith('this member is losing packets'))).toEqual([])
 })
 
 it('A member that joins behind a broken link is reached', async () => {
