@@ -76,12 +76,15 @@ export function compileAlone(tsc: Tsc, { path, text, format, project = {} }: Uni
 
 function overridesOfProject({ major }: Tsc, { path, project = {} }: Unit): Options {
   const { target, module, noEmit, emitDeclarationOnly, esModuleInterop } = project
-  const isEs5 = target === undefined ? major < 6 && !/^node/i.test(String(module)) : /^es[35]$/i.test(target)
   const hasOtherCompiler = (): boolean => Boolean(noEmit || emitDeclarationOnly) || findEsbuild(path) !== undefined
+  // In ES5, loops skip the items of a Set, and classes cannot extend Node's. No service is built with that default of TypeScript 5.
+  const avoidsEs5 =
+    target === undefined ? major < 6 && !/^node/i.test(String(module)) : /^es[35]$/i.test(target) && hasOtherCompiler()
+  const addsInterop = avoidsEs5 && esModuleInterop === undefined && (module === undefined || hasOtherCompiler())
   return {
     ...(path.endsWith('x') && !/^react(?:$|-jsx)/i.test(String(project['jsx'])) && { jsx: 'react' }),
-    // ES5 is the default of TypeScript 5. Its loops skip the items of a Set, and its classes cannot extend Node's.
-    ...(isEs5 && hasOtherCompiler() && { ...modernTarget({ project }), esModuleInterop: esModuleInterop ?? true }),
+    ...(avoidsEs5 && modernTarget({ project })),
+    ...(addsInterop && { esModuleInterop: true }),
   }
 }
 

@@ -79,7 +79,8 @@ describe.each([5, 6, 7])('With TypeScript %i', (version) => {
     ['the module commonjs in an ES package', { module: 'commonjs' }, 'module', `await 0\n${SHOW}`],
     ['the module esnext in a CommonJS package', { module: 'esnext' }, 'commonjs', SHOW],
     ['decorators under the target ESNext', { target: 'esnext' }, 'module', `@(() => {}) class A {}\n${SHOW}`],
-    ['noEmit and no target', { noEmit: true, target: null, module: null }, 'none', 'console.log(...new Set([80]))'],
+    ['no target', { target: null, module: null }, 'module', 'console.log(...new Set([80]))'],
+    ['noEmit and ES5', { noEmit: true, target: 'es5', module: 'commonjs' }, 'none', 'console.log(...new Set([80]))'],
     ['outFile', { module: 'commonjs', outFile: 'all.js', noEmitOnError: true }, 'none', `${SHOW} as string`],
   ] as const)('a project that another tool must build still runs: %s', async (_, options, type, main) => {
     expect(await simulated(install({ options, type, main, files }, version))).toBe('80')
@@ -120,6 +121,11 @@ describe.each([5, 6, 7])('With TypeScript %i', (version) => {
   ])('the error of %j has its line', async (main, message) => {
     await expect(simulated(install({ main }, version))).rejects.toThrow(message)
   })
+})
+
+it('JavaScript beside a configuration that cannot be read runs', async () => {
+  const files = { 'linked/tsconfig.json': '{ "extends": "absent" }', 'linked/index.js': 'console.log("linked")' }
+  expect(await simulated(install({ main: 'import "../linked/index.js"', files }, 7))).toBe('linked')
 })
 
 it.each([true, false])('With TypeScript 7.0, which has no API, CommonJS is strict (with tsx: %s)', async (hasTsx) => {
