@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { Cluster, prometheusText } from 'rollcall'
 import { createObjects } from 'rollcall/objects'
+import { createTasks } from 'rollcall/tasks'
 
 const SCRAPERS = {
   async 'prom-client'() {
@@ -47,7 +48,8 @@ async function record(stage) {
 }
 
 await record('idle')
-// It gives each metric of objects a series.
+// These give each metric of tasks and objects a series.
+createTasks(cluster, 'poll', () => {})
 createObjects(cluster, 'room', {
   load: async () => ({ state: {} }),
   save: async () => true,

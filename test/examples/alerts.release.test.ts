@@ -7,6 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Cluster, type ClusterOptions, prometheusText } from '../../src/index.ts'
 import { createObjects } from '../../src/objects/index.ts'
+import { createTasks } from '../../src/tasks/index.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { freePort } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
@@ -116,7 +117,33 @@ it.each<[Record<string, string>, string[]]>([
   [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['ForeignPacketsOrWrongKeys']],
   [{ 'rollcall_object_failed_saves_total{kind="room"}': '0+1x15' }, ['ObjectQueriesFail']],
   [{ 'rollcall_object_refused_saves_total{kind="room"}': '0+9x15' }, []],
+  [
+    { 'rollcall_task_restarts_total{tasks="poll"}': '0+2x15', 'rollcall_tasks_waiting{tasks="poll"}': '1+0x15' },
+    ['TasksDoNotRun'],
+  ],
+  [
+    { 'rollcall_task_restarts_total{tasks="poll"}': '0+2x15', 'rollcall_tasks_waiting{tasks="poll"}': '0+0x15' },
+    ['TasksDoNotRun'],
+  ],
+  [
+    {
+      'rollcall_task_restarts_total{tasks="poll"}': '0+0x13 9 9',
+      'rollcall_tasks_waiting{tasks="poll"}': '0+0x13 9 0',
+    },
+    [],
+  ],
 ])('%j fires %j', (series, alerts) => expectAlerts(series, alerts))
+
+it.each([
+  [2, []],
+  [3, ['TasksDoNotRun']],
+])('two hosts of tasks with minHosts %i fire %j', async (minHosts, alerts) => {
+  await using sim = new Simulation({ seed: 1, members: 2, warm: true })
+  await sim.run(100)
+  for (const name of sim.hosts) createTasks(sim.cluster(name), 'poll', () => {}, { minHosts }).set(['a', 'b'])
+  await sim.run(1000)
+  expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), alerts)
+})
 
 it.each([
   ['a broken link', 'PartialPartition', (sim) => sim.cut(['m0'], ['m1'])],

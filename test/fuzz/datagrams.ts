@@ -104,6 +104,8 @@ const BODIES: Readonly<Record<MessageKind, readonly Part[]>> = {
   'lease-request': ['instance', 'name', 'sequence', 'small', 'incarnation', 'nonce'],
   'lease-reply': ['instance', 'name', 'sequence', 'small', 'incarnation', 'quiet'],
   'lease-vacancy': ['instance', 'name'],
+  'tasks-part': ['instance', 'cursor', 'small', 'sequence', 'small', 'small', 'said'],
+  'tasks-ack': ['instance', 'cursor', 'small', 'sequence', 'small', 'small', 'instances'],
   'evidence-request': ['sequence', 'instance', 'cursor', 'host', 'small', 'padding'],
   'evidence-reply': ['sequence', 'incarnation', 'flag', 'instances'],
 }

@@ -4,6 +4,7 @@ import { LIMIT_MS, output, pack, Project } from './packed.ts'
 
 const PROGRAM = `import { Cluster } from 'rollcall'
   import 'rollcall/objects'
+  import 'rollcall/tasks'
   import { Simulation } from 'rollcall/sim'
   for (const create of [() => new Cluster({ host: '127.0.0.1', port: 0 }), () => new Simulation({ seed: 1, members: 1 })])
     try { create() } catch ({ message }) { console.log(message) }`

@@ -9,6 +9,7 @@ import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import * as objects from '../../src/objects/index.ts'
+import * as tasks from '../../src/tasks/index.ts'
 import * as socketIo from '../../src/adapters/socket.io.ts'
 import * as rollcall from '../../src/index.ts'
 import * as arbitraries from '../../sim/arbitraries.ts'
@@ -166,6 +167,7 @@ const ENTRIES = {
   'rollcall/sim/backends': { built: 'sim/backends/index.d.ts', names: backends },
   'rollcall/socket.io': { built: 'src/adapters/socket.io.d.ts', names: socketIo },
   'rollcall/objects': { built: 'src/objects/index.d.ts', names: objects },
+  'rollcall/tasks': { built: 'src/tasks/index.d.ts', names: tasks },
 } as const
 
 type Entry = keyof typeof ENTRIES
@@ -203,6 +205,7 @@ describe('What users import', () => {
       'rollcall/sim/backends': ['postgres', 'redis'],
       'rollcall/socket.io': ['createAdapter', 'createEmitter'],
       'rollcall/objects': ['createObjects'],
+      'rollcall/tasks': ['createTasks'],
     })
   })
 

@@ -17,6 +17,7 @@ import { FAULT_KINDS } from '../../sim/kernel/faults.ts'
 import { RULES } from '../../sim/play/untested.ts'
 import { type Bounds, bounds } from '../../src/cluster/bounds.ts'
 import { OBJECT_METRICS } from '../../src/cluster/object-kinds.ts'
+import { TASK_METRICS } from '../../src/layers/tasks/stats.ts'
 import { POOL_METRICS } from '../../src/cluster/pool/stats.ts'
 import { PROFILES, SETTING_RULES } from '../../src/protocol/settings/settings.ts'
 import { read, repositoryFiles } from '../repository.ts'
@@ -148,6 +149,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   errors: () => codes('ErrorCode'),
   'object-options': () => options('ObjectSettings'),
   'object-stats': () => OBJECT_METRICS.map(({ path, metric = '', label = '' }) => [path, metric, label]),
+  'task-stats': () => TASK_METRICS.map(({ path, metric = '', label = '' }) => [path, metric, label]),
   'pool-stats': () => POOL_METRICS.flatMap(({ path, metric, label = '' }) => (metric === undefined ? [] : [[path, metric, label]])),
   settings: () => partsOf('ProfileSettings').map(({ name }) => {
     return [name, ...PROFILES.map((profile) => `${SETTING_RULES[name as keyof typeof SETTING_RULES].profiles[profile]}`)]

@@ -209,6 +209,23 @@ const BODIES: Readonly<Record<MessageKind, { readonly number: number; readonly r
     number: 21,
     rules: [{ field: 'sender', ...name }, { field: 'target instance', ...instance }, { field: 'lease', ...name }],
   },
+  'tasks-part': {
+    number: 28,
+    rules: [
+      { field: 'sender', ...name }, { field: 'target instance', ...instance }, { field: 'name', ...cursor }, { field: 'serial', ...counter },
+      { field: 'time', ...counter }, { field: 'index', good: [0, 2303], bad: [...NOT_A_NUMBER, 2304] },
+      { field: 'count', good: [2304, 1], bad: [...NOT_A_NUMBER, 0, 2305] }, { field: 'bytes', good: [id, new Uint8Array(0)], bad: [null, 0, '', []] },
+    ],
+  },
+  'tasks-ack': {
+    number: 29,
+    rules: [
+      { field: 'sender', ...name }, { field: 'target instance', ...instance }, { field: 'name', ...cursor }, { field: 'serial', ...counter },
+      { field: 'time', ...counter }, { field: 'next', good: [0, 2304], bad: [...NOT_A_NUMBER, 2305] },
+      { field: 'idle serial', good: [null, ...counter.good], bad: NOT_A_NUMBER.slice(1) },
+      { field: 'users', good: [[], [id, id]], bad: [null, id, ...NOT_AN_ID.map((user) => [user])] },
+    ],
+  },
   'evidence-request': {
     number: 24,
     rules: [

@@ -70,6 +70,7 @@ function messageOf(message: WrittenMessage): Message {
     message = { ...message, author: { ...message.author, claim: updateOf(message.author as unknown as WrittenUpdate).claim } }
   }
   if (message.kind === 'broadcast') return { ...message, items: message.items.map((item) => Object.assign({}, item, { data: bytesOf(String(item.data)) })) }
+  if (message.kind === 'tasks-part') return { ...message, bytes: bytesOf(String(message.bytes)) }
   if (message.kind === 'stream') {
     const segment = message.segment && { ...message.segment, payload: bytesOf(String(message.segment.payload)) }
     return { ...message, segment, ack: message.ack && { ...message.ack, received: bytesOf(String(message.ack.received)) } }

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url'
 import * as socketIoAdapter from '../../../src/adapters/socket.io.ts'
 import * as library from '../../../src/index.ts'
 import * as objects from '../../../src/objects/index.ts'
+import * as tasks from '../../../src/tasks/index.ts'
 import * as backendChannel from '../../service/backend-channel.ts'
 import { warnOutside } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
@@ -29,6 +30,7 @@ const RUNNING_ROLLCALL = new Map<string, object>([
   ['src/index', library],
   ['src/adapters/socket.io', socketIoAdapter],
   ['src/objects/index', objects],
+  ['src/tasks/index', tasks],
   ['sim/node/index', {}],
   ['sim/service/backend-channel', backendChannel],
 ])

@@ -13,6 +13,7 @@ import * as metadata from './rows/metadata.ts'
 import * as methods from './rows/methods.ts'
 import { auctions } from './rows/objects.ts'
 import { shardedStore } from './rows/store.ts'
+import { uptime } from './rows/tasks.ts'
 
 export const TABLE: Readonly<Record<string, Pattern>> = {
   'The sharded store': shardedStore,
@@ -42,6 +43,7 @@ export const TABLE: Readonly<Record<string, Pattern>> = {
   'A retry by mayHaveRun': methods.retry,
   'Calling all members': methods.callAll,
   'Deadlines and retries of objects': auctions,
+  'An uptime checker': uptime,
 }
 
 export const scenarioOf = ({ members = 3 }: Pattern, { seed = 1, steps }: Mistake) => ({ seed, members, steps })

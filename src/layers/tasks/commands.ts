@@ -1,0 +1,27 @@
+/**
+ * What crosses the port between `rollcall/tasks` and its layer. A peer is addressed by the number of its `listing`, so
+ * nothing that was meant for it reaches a successor. Each command has a higher `serial` than the one before.
+ */
+
+/** A `watcher` gets the statements of that name, but neither runs a key nor claims one. */
+export type Role = 'host' | 'watcher' | 'closed'
+
+export type TasksCommand = { readonly name: string; readonly serial: number } & (
+  | { readonly type: 'role'; readonly role: Role }
+  /** Replaces a statement that has yet to arrive. */
+  | { readonly type: 'send'; readonly listing: number; readonly bytes: Uint8Array }
+)
+
+/** There are none before the first command. They include hidden peers. */
+export type TasksEvent =
+  | { readonly type: 'join'; readonly listing: number; readonly peer: string }
+  | { readonly type: 'leave'; readonly listing: number }
+  /** Whether each peer has answered a hello, and this member lists all the users that they have named. */
+  | { readonly type: 'met'; readonly hasMetAll: boolean }
+  | StatementEvent
+
+export type StatementEvent = { readonly name: string; readonly listing: number; readonly serial: number } & (
+  | { readonly type: 'received'; readonly bytes: Uint8Array }
+  /** `idleAt` is that of the peer's ack. */
+  | { readonly type: 'delivered'; readonly idleAt: number | undefined }
+)

@@ -1,0 +1,19 @@
+import { counter, gauge, type StatRule } from '../../client/metrics.ts'
+
+/** The tasks of one name on this member. */
+export interface TaskStats {
+  /** Keys that run here, including those that are stopping. */
+  readonly running: number
+  /** Keys that should run here and do not: they wait for other hosts, for `minHosts` or for a restart. */
+  readonly waiting: number
+  /** Restarts of tasks that threw or ended early. */
+  readonly restarts: number
+}
+
+const LABEL = 'tasks'
+
+export const TASK_METRICS: readonly StatRule[] = [
+  gauge('tasks.*.running', 'tasks_running', 'tasks that run on this member', LABEL),
+  gauge('tasks.*.waiting', 'tasks_waiting', 'tasks that wait for other hosts, for `minHosts` or for a restart', LABEL),
+  counter('tasks.*.restarts', 'task_restarts', 'restarts of tasks that threw or ended early', LABEL),
+]

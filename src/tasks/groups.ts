@@ -1,0 +1,71 @@
+/** All tasks of one member: passes the layer's events and the member's lifecycle on to each name. */
+import { RollcallError } from '../index.ts'
+import type { TasksContext, TasksPlugin } from '../layers/tasks/client.ts'
+import type { TasksEvent } from '../layers/tasks/commands.ts'
+import type { Settings } from './arguments.ts'
+import { Group, type Shared } from './group.ts'
+
+export class Groups implements TasksPlugin, Shared {
+  readonly context: TasksContext
+  hasMetAll = false
+  isLeaving: boolean
+  /** Key: name. Bound: the service's own calls. */
+  readonly #groups = new Map<string, Group>()
+  /** The names of the peers, for a later group. Key: listing. Bound: the members. */
+  readonly #peers = new Map<number, string>()
+  #serial = 0
+
+  constructor(context: TasksContext) {
+    this.context = context
+    this.isLeaving = context.lifecycle.ending !== undefined
+  }
+
+  get stats(): object {
+    return Object.fromEntries(this.#groups.entries().map(([name, { stats }]) => [name, stats]))
+  }
+
+  nextSerial(): number {
+    return ++this.#serial
+  }
+
+  open(name: string, settings: Settings): Group {
+    const group = this.#groups.getOrInsertComputed(name, () => this.#create(name))
+    if (group.settings !== undefined) {
+      const remedy = 'call createTasks() once for each name, or close() the earlier ones first'
+      throw new RollcallError('ROLLCALL_STATE', `this member already has the tasks ${JSON.stringify(name)}; ${remedy}`)
+    }
+    group.open(settings)
+    return group
+  }
+
+  onUnused(name: string): void {
+    this.#groups.delete(name)
+  }
+
+  onStarted(): void {
+    for (const group of this.#groups.values()) group.updateRole()
+  }
+
+  onEvent(event: TasksEvent): void {
+    if ('name' in event) return this.#groups.get(event.name)?.onStatement(event)
+    if (event.type === 'join') this.#peers.set(event.listing, event.peer)
+    else if (event.type === 'leave') this.#peers.delete(event.listing)
+    else this.hasMetAll = event.hasMetAll
+    for (const group of this.#groups.values()) {
+      if (event.type === 'join') group.onJoin(event.listing, event.peer)
+      else if (event.type === 'leave') group.onLeave(event.listing)
+      else group.wake()
+    }
+  }
+
+  stop(atOnce: boolean): void {
+    this.isLeaving = true
+    for (const group of this.#groups.values()) group.stop(atOnce)
+  }
+
+  #create(name: string): Group {
+    const group = new Group(name, this)
+    for (const [listing, peer] of this.#peers) group.onJoin(listing, peer)
+    return group
+  }
+}

@@ -1,0 +1,150 @@
+/** Turns the hosts' keys into this member's claims, in slices. */
+import { assign, type Assignment, type Candidate } from './assignment.ts'
+import type { Claims } from './claims.ts'
+import { type Id, idOf, type Job, type OwnKeys, ownKeysOf } from './keys.ts'
+import { Lists } from './lists.ts'
+import type { Peer } from './peer.ts'
+import type { Runner } from './runner.ts'
+import type { TaskKey } from './types.ts'
+
+export interface PlannerParts {
+  readonly name: string
+  readonly self: string
+  readonly peers: ReadonlyMap<number, Peer>
+  readonly claims: Claims
+  readonly runner: Pick<Runner, 'keepOnly'>
+  readonly hasMetAll: () => boolean
+}
+
+export class Planner {
+  readonly lists: Lists
+  minHosts = 1
+  /** From `set()` until `clear()`. */
+  hasKeys = false
+  readonly #parts: PlannerParts
+  /** The latest `set()`, until a job takes it. */
+  #given: readonly TaskKey[] | undefined
+  #own: OwnKeys | undefined
+  /** It is finished before the next begins, so that constant changes starve nothing. */
+  #job: Job<void> | undefined
+  #assignment: Assignment | undefined
+  /** The hosts and digests that it was made for. */
+  #input: string | undefined
+  /** The assignment that the claims follow. */
+  #claimed: Assignment | undefined
+  /** Whether it has ever known all peers' keys. Until then it would claim far too many. */
+  #hasHeardAll = false
+
+  constructor(parts: PlannerParts) {
+    this.#parts = parts
+    this.lists = new Lists(parts.peers)
+  }
+
+  /** Those that take keys, this member included. */
+  get hostCount(): number {
+    return this.#parts.peers.values().reduce((count, { digest = 0 }) => count + Math.sign(digest), Number(this.hasKeys))
+  }
+
+  /** How many of its keys wait because there is no assignment. */
+  get unassigned(): number {
+    return this.#claimed === undefined ? (this.#own?.ids.size ?? 0) : 0
+  }
+
+  keysOf(id: Id): readonly TaskKey[] {
+    return this.#own?.byId.get(id) as readonly TaskKey[]
+  }
+
+  ownerOf(key: TaskKey): string | undefined {
+    return this.#assignment?.ownerOf(this.#own?.ids.get(String(key)) ?? idOf(this.#parts.name, key))
+  }
+
+  set(keys: readonly TaskKey[]): void {
+    this.hasKeys = true
+    this.#given = keys
+  }
+
+  clear(): void {
+    this.hasKeys = false
+    this.#given = this.#job = undefined
+    this.#adopt(undefined)
+    this.#dropAssignment()
+  }
+
+  /** Begins the work for a new `set()` at once, so that a small one shows in `ownerOf`. Returns whether there was one. */
+  begin(hasTime: () => boolean): boolean {
+    if (this.#given === undefined || this.#job !== undefined) return false
+    this.advance(hasTime)
+    return true
+  }
+
+  /** Returns whether it has caught up. */
+  advance(hasTime: () => boolean): boolean {
+    const { peers, runner, hasMetAll } = this.#parts
+    this.lists.complete()
+    this.#hasHeardAll ||= hasMetAll() && peers.values().every(({ isKnown }) => isKnown)
+    if (this.hostCount < this.minHosts) {
+      runner.keepOnly()
+      this.#dropAssignment()
+    }
+    while ((this.#job ??= this.#nextJob()) !== undefined) {
+      if (this.#job.next().done === true) this.#job = undefined
+      if (!hasTime()) return false
+    }
+    return true
+  }
+
+  /** An assignment has its turn between two calls of `set()`. */
+  #nextJob(): Job<void> | undefined {
+    const given = this.#given
+    this.#given = undefined
+    return given === undefined ? this.#assignmentJob() : this.#prepare(given)
+  }
+
+  *#prepare(keys: readonly TaskKey[]): Job<void> {
+    const own = yield* ownKeysOf(this.#parts.name, keys, this.#own)
+    yield
+    this.#adopt(own)
+    this.lists.complete()
+    yield
+    yield* this.#assignmentJob() ?? []
+  }
+
+  #assignmentJob(): Job<void> | undefined {
+    const { peers, self } = this.#parts
+    if (!this.#hasHeardAll || this.hostCount < this.minHosts) return undefined
+    const all = [{ name: self, list: this.lists.own }, ...peers.values()]
+    const hosts = all.flatMap(({ name, list }) => (list === undefined ? [] : { name, list }))
+    const input = hosts.map(({ name, list }) => `${list.digest} ${name}`).join('\n')
+    return input === this.#input ? undefined : this.#assign(hosts, input)
+  }
+
+  *#assign(hosts: readonly Candidate[], input: string): Job<void> {
+    const assignment = yield* assign(hosts)
+    yield
+    if (this.hostCount < this.minHosts) return
+    this.#input = input
+    this.#assignment = assignment
+    this.#claim(this.#own && assignment)
+  }
+
+  /** A key that this member has dropped stops at once. */
+  #adopt(own: OwnKeys | undefined): void {
+    const { runner, peers } = this.#parts
+    this.#own = own
+    runner.keepOnly(own?.byId)
+    if (!this.lists.offer(own?.list)) return
+    this.#claim(own && this.#claimed)
+    for (const peer of peers.values()) peer.isDue ||= peer.session !== undefined
+  }
+
+  #dropAssignment(): void {
+    this.#assignment = this.#input = undefined
+    if (this.#claimed !== undefined) this.#claim(undefined)
+  }
+
+  #claim(assignment: Assignment | undefined): void {
+    const { claims, self } = this.#parts
+    this.#claimed = assignment
+    claims.set(assignment?.shareOf(self).filter((id) => this.#own?.byId.has(id)) ?? [])
+  }
+}

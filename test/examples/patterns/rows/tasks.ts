@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createTasks } from '../../../../src/tasks/index.ts'
+import { evaluate, replaced, shown } from '../code.ts'
+import type { Pattern } from '../pattern.ts'
+import { add, inOrder, restart, stop } from '../scenarios.ts'
+
+const CHECK_MS = 5000
+const RELOAD_MS = 10_000
+const FETCH_MS = 1500
+/** A move can abort one check. A third is late only if a key keeps moving. */
+const LATE_MS = 2 * CHECK_MS + FETCH_MS + 500
+/** For the extra copies to stop after a heal. */
+const SETTLE_MS = 2000
+
+export const uptime: Pattern = {
+  goal: 'each target is checked on time and with a true result, and by two hosts at once only after a fault',
+  code: replaced(shown('src/docs/tasks.md', 'createTasks('), /^import .* from '(?!node:).*\n/gm, ''),
+  setUp(run, code) {
+    /** By URL. Those with an odd number are down. */
+    const targets = new Map<string, { addedAt: number; checkedAt: number }>()
+    /** The running tasks, each with its URL and its process. */
+    const copies = new Set<{ url: string; process: AbortSignal }>()
+    const isUp = (url) => Number(url.at(-1)) % 2 === 0
+    let count = 0
+    const addTarget = () => targets.set(`https://example.test/${count++}`, { addedAt: run.now, checkedAt: run.now })
+    while (count < 12) addTarget()
+
+    run.poll(7000, () => {
+      if (run.isEnding) return
+      targets.delete(targets.keys().next().value)
+      addTarget()
+    })
+    run.poll(500, () => {
+      // Excuse: a fault delays checks, and a new target waits for a reload.
+      if (run.faults.since(run.now - 2 * LATE_MS).length > 0 || !run.isCalm(SETTLE_MS)) return
+      for (const [url, { addedAt, checkedAt }] of targets)
+        run.check(run.now - Math.max(checkedAt, addedAt + RELOAD_MS) < LATE_MS + CHECK_MS, `${url} is not checked`)
+    })
+    run.poll(100, () => {
+      // Excuse: each side of a partition runs all keys, and so do hosts that have yet to meet.
+      if (!run.isCalm(SETTLE_MS)) return
+      const urls = [...copies].filter(({ process }) => !process.aborted).map(({ url }) => url)
+      run.check(new Set(urls).size === urls.length, 'a target is checked by two hosts')
+    })
+
+    class Pool {
+      on() {}
+      async query(sql, [url, result] = []) {
+        await sleep(20 * Math.random())
+        if (sql === 'SELECT url FROM targets') return { rows: [...targets.keys()].map((each) => ({ url: each })) }
+        assert.match(sql, /^UPDATE targets SET is_up = \$2/)
+        // Excuse: a host that stalls takes its own delay for a timeout.
+        const hasStalled = run.faults.since(run.now - CHECK_MS).length > 0
+        run.check(result === isUp(url) || (hasStalled && !result), `${url} gets a wrong result`)
+        if (targets.has(url)) targets.get(url).checkedAt = run.now
+      }
+    }
+
+    return (host) => {
+      const scope = {
+        Cluster: function () {
+          return host.cluster
+        },
+        pg: { Pool },
+        console: { warn() {} },
+        fetch: (url, { signal }) => sleep(FETCH_MS * Math.random(), { ok: isUp(url) }, { signal }),
+        createTasks: (cluster, name, task) =>
+          createTasks(cluster, name, async (url, context) => {
+            const copy = { url, process: host.signal }
+            copies.add(copy)
+            await task(url, context).finally(() => copies.delete(copy))
+          }),
+      }
+      return evaluate(code, scope)
+    }
+  },
+  mistakes: {
+    'takes an aborted check for an outage': {
+      edit: [/signal\.throwIfAborted\(\).*/, ''],
+      steps: inOrder(stop(8000, 'm1'), restart(11_000, 'm1'), stop(14_000, 'm2'), add(17_000, 'm3')),
+      finds: /gets a wrong result/,
+    },
+    'loads the targets only once': {
+      edit: [/setInterval\(.*/, ''],
+      steps: add(45_000, 'm3'),
+      finds: /is not checked/,
+    },
+  },
+}

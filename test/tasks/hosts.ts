@@ -1,0 +1,99 @@
+/** A simulated cluster of ordinary members, which records when and where each key runs. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Simulation } from '../../sim/index.ts'
+import { createTasks } from '../../src/tasks/index.ts'
+import { ordinaryOptions, podNames } from '../ordinary.ts'
+import { measure, type Span } from './spans.ts'
+
+export const urls = (count: number, from = 0): string[] =>
+  Array.from({ length: count }, (_, index) => `https://example.test/${from + index}`)
+
+export const aborted = (signal: AbortSignal) => new Promise((resolve) => signal.addEventListener('abort', resolve))
+
+/** The names of the members, and of those that a test adds. */
+export const NAMES = podNames(64)
+
+/**
+ * Needs `answersNode()`. `keys(host)` is what a member sets at its start: undefined for nothing, and false for no
+ * tasks at all. `before(host)` runs first in its service. The other fields go to the simulation.
+ */
+export function hostsOf({
+  members = 3,
+  keys = (_host) => urls(60),
+  stopMs = (_key) => 20,
+  minHosts = 1,
+  create = createTasks,
+  options = (_host) => ({}),
+  before = (_host) => {},
+  ...rest
+} = {}) {
+  const spans: Span[] = []
+  const warnings = []
+  const sim = new Simulation({
+    seed: 1,
+    ...rest,
+    members: NAMES.slice(0, members),
+    options: (name) => ({ ...ordinaryOptions(name), ...options(name) }),
+    service(host) {
+      const { cluster, name } = host
+      const open = new Set<Span>()
+      const end = (span) => open.delete(span) && (span.to = sim.now)
+      host.signal.addEventListener('abort', () => open.forEach(end))
+      cluster.on('warning', (warning) => warning.code === 'ROLLCALL_TASK' && warnings.push(warning.message))
+      async function task(key, { signal }) {
+        const span = { key, host: name, from: sim.now, to: Infinity }
+        spans.push(span)
+        open.add(span)
+        await aborted(signal)
+        await sleep(stopMs(key))
+        end(span)
+      }
+      const own = keys(name)
+      const service = {
+        tasks: undefined,
+        keys: undefined,
+        set(given) {
+          service.tasks ??= create(cluster, 'poll', task, { minHosts })
+          if (given !== undefined) service.tasks.set((service.keys = given))
+        },
+        close() {
+          const { tasks } = service
+          service.tasks = service.keys = undefined
+          return tasks?.close()
+        },
+      }
+      if (own !== false) service.set(own)
+      before(host)
+      return service
+    },
+  })
+  const runningOn = (host) => spans.filter((span) => span.host === host && span.to === Infinity).map(({ key }) => key)
+  return {
+    sim,
+    spans,
+    warnings,
+    runningOn,
+    loads: () => sim.running.map((host) => runningOn(host).length),
+    set: (host, given) => sim.service(host).set(given),
+    close: (host) => void sim.service(host).close(),
+    measure: (wanted, since = 0) => measure(spans, wanted, since, sim.now),
+    /** The bytes that the members have sent for tasks. */
+    bytes: () =>
+      sim.running
+        .map((host) => sim.cluster(host).stats().sent.byKind)
+        .reduce((sum, kinds) => sum + kinds['tasks-part'].bytes + kinds['tasks-ack'].bytes, 0),
+    /** What happens in the next `ms`. */
+    async observe(wanted, ms) {
+      const since = sim.now
+      await sim.run(ms)
+      return measure(spans, wanted, since, sim.now)
+    },
+    async redeploy(host) {
+      sim.leave(host)
+      await sim.runUntil(() => !sim.process(host).running)
+      sim.restart(host)
+      await sim.run(2000)
+    },
+    [Symbol.asyncDispose]: () => sim[Symbol.asyncDispose](),
+  }
+}
