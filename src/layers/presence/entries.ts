@@ -5,6 +5,8 @@ import { PrefixIndex } from './prefix-index.ts'
 export interface Entry {
   readonly record: WireRecord
   readonly value: unknown
+  /** The memory that it takes. */
+  readonly footprint: number
 }
 
 /** A key's current entry. A deleted one has no record, and stays in the index until that is rebuilt. */
@@ -12,6 +14,7 @@ interface Slot {
   readonly key: string
   record: WireRecord | undefined
   value: unknown
+  footprint: number
 }
 
 function refuse(): never {
@@ -27,11 +30,20 @@ export class Entries {
   readonly #slots = new Map<string, Slot>()
   #index = new PrefixIndex<Slot>()
   #bytes = 0
+  #footprint = 0
   /** The deleted slots in the index. Bound: the entries. */
   #deleted = 0
 
   get bytes(): number {
     return this.#bytes
+  }
+
+  get footprint(): number {
+    return this.#footprint
+  }
+
+  recordOf(key: string): WireRecord | undefined {
+    return this.#slots.get(key)?.record
   }
 
   records(): (readonly [key: string, record: WireRecord | undefined])[] {
@@ -54,6 +66,8 @@ export class Entries {
     if (known?.record === entry?.record) return false
     const slot = known ?? this.#add(key)
     this.#bytes += sizeOf(entry?.record) - sizeOf(slot.record)
+    this.#footprint += (entry?.footprint ?? 0) - slot.footprint
+    slot.footprint = entry?.footprint ?? 0
     slot.record = entry?.record
     slot.value = entry?.value
     if (entry === undefined) this.#delete(key)
@@ -62,7 +76,7 @@ export class Entries {
   }
 
   #add(key: string): Slot {
-    const slot: Slot = { key, record: undefined, value: undefined }
+    const slot: Slot = { key, record: undefined, value: undefined, footprint: 0 }
     this.#slots.set(key, slot)
     this.#index.add(slot)
     return slot
