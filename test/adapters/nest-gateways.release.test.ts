@@ -10,7 +10,9 @@ import { Cluster } from '../../src/index.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { blocksIn } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
+import { freePort } from '../sim/node/differential/sockets.ts'
 import { APPLICATIONS } from './applications.ts'
+import { openSilentWebSocket } from './silent-websocket.ts'
 
 const NEST = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets'].map(
   (name) => `@nestjs/${name}@12.9.0`,
@@ -55,6 +57,8 @@ const APP_MODULE = `
   @WebSocketGateway() class Chat extends Gateway {}
   @WebSocketGateway({ path: '/admin' }) class Admin extends Gateway {}
   @WebSocketGateway({ path: '/admin', namespace: 'audit' }) class Audit extends Gateway {}
+  @WebSocketGateway(Number(process.env.OWN_PORT)) class Apart extends Gateway {}
+  const APART = process.env.OWN_PORT ? [Apart] : []
 
   @Controller()
   class AppController {
@@ -72,7 +76,7 @@ const APP_MODULE = `
 
   @Module({ providers: [ClusterService], exports: [ClusterService] })
   class ClusterModule {}
-  @Module({ imports: [ClusterModule], controllers: [AppController], providers: [Chat, Admin, Audit] })
+  @Module({ imports: [ClusterModule], controllers: [AppController], providers: [Chat, Admin, Audit, ...APART] })
   export class AppModule {}`
 
 const project = new Project()
@@ -97,9 +101,9 @@ beforeAll(async () => {
 afterAll(() => project[Symbol.dispose](), LIMIT_MS)
 
 /** Starts a server, with one client on each gateway. */
-async function launch(seed) {
+async function launch(seed, more = {}) {
   const child = fork(join(project.folder, 'main.js'), {
-    env: { HOST, HTTP_PORT: '0', UDP_PORT: '0', DRAIN_MS: '0', ROLLCALL_SEEDS: seed.self.address },
+    env: { HOST, HTTP_PORT: '0', UDP_PORT: '0', DRAIN_MS: '0', ROLLCALL_SEEDS: seed.self.address, ...more },
     execArgv: [],
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })
@@ -152,4 +156,18 @@ it('the NestJS gateway recipe keeps paths apart, and loses no event at SIGTERM',
   for (const { socket } of staying.clients) expect(await socket.timeout(6000).emitWithAck('count')).toBe(1)
   staying.child.kill('SIGTERM')
   expect(await staying.ended).toEqual(['SIGTERM', ''])
+})
+
+it('the NestJS gateway recipe exits by its deadline beside silent WebSockets', { timeout: 90_000 }, async () => {
+  await using seed = new Cluster({ host: HOST, port: 0 })
+  await seed.start()
+  const ownPort = await freePort()
+  const { child, ended, port } = await launch(seed, { OWN_PORT: `${ownPort}` })
+  await seed.waitFor(2)
+  await Promise.all([port, ownPort].map(openSilentWebSocket))
+  const began = performance.now()
+  child.kill('SIGTERM')
+  expect(await ended).toEqual(['SIGTERM', ''])
+  // Without the recipe's deadline of 15 s, the package ws waits for 30.
+  expect(performance.now() - began).toBeLessThan(28_000)
 })

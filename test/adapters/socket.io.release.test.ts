@@ -11,6 +11,7 @@ import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { Terminal } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
 import { installSocketIo } from './install.ts'
+import { openSilentWebSocket } from './silent-websocket.ts'
 
 const LOAD_SECONDS = Number(process.env['ROLLCALL_LOAD_SECONDS'] ?? 3)
 const NETWORK = { host: '127.0.0.1', port: 0, keys: [randomBytes(32).toString('base64')] }
@@ -330,6 +331,17 @@ describe('createAdapter', () => {
     upload.end()
     await eventually(() => statusOrCode({ agent })).toBe('ECONNREFUSED')
     expect(await ended).toBe(0)
+  })
+
+  it('has a chat server that exits by its deadline beside a silent WebSocket', { timeout: 60_000 }, async () => {
+    project.write('chat.mjs', read('examples/integrations/chat.mjs'))
+    await using server = new Terminal(join(project.folder, 'chat.mjs'), ['0', '0'])
+    await server.hasPrinted('\n')
+    await openSilentWebSocket(Number(new URL(server.output.split(' ')[0]).port))
+    const began = performance.now()
+    expect(await server.end('SIGTERM')).toBe(0)
+    // Without the recipe's deadline of 15 s, the package ws waits for 30.
+    expect(performance.now() - began).toBeLessThan(28_000)
   })
 
   it('refuses what it cannot support', () => {
