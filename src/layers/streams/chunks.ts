@@ -7,10 +7,10 @@
  *
  * Only the last chunk of a segment may leave its message unfinished.
  */
-import { Queue } from '../../protocol/tools/queue.ts'
 import { putUint16, uint16At } from '../../wire/bytes.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { STREAM_MESSAGE_LIMIT } from './limits.ts'
+import { MessageQueue, type Queued } from './message-queue.ts'
 
 const HEADER_BYTES = 2
 const CHANNEL_SHIFT = 12
@@ -20,9 +20,8 @@ const LENGTH_MASK = 0x7ff
 /** The payloads of a backlog share allocations, each of which costs more than filling a payload. */
 const PAYLOADS_PER_SLAB = 16
 
-export interface ChannelMessage {
+export interface ChannelMessage extends Queued {
   readonly channel: number
-  readonly data: Uint8Array
 }
 
 export function isChunked(payload: Uint8Array): boolean {
@@ -49,12 +48,11 @@ export function hasChunkOf(channel: number, payload: Uint8Array): boolean {
 
 /** Queues messages and cuts them into payloads. */
 export class Segmenter<Message extends ChannelMessage> {
-  /** Bound: the limits of the channels. */
-  readonly #queue = new Queue<Message>()
+  readonly #queue = new MessageQueue<Message>(HEADER_BYTES)
   readonly #capacity: number
-  /** How much of the first message has been cut. */
+  /** The message of which a part has been cut, and how much. */
+  #current: Message | undefined
   #offset = 0
-  #bytes = 0
   #slab: ArrayBuffer | undefined
   #slabOffset = 0
 
@@ -62,6 +60,7 @@ export class Segmenter<Message extends ChannelMessage> {
     this.#capacity = capacity
   }
 
+  /** Stopped messages do not count. */
   get isEmpty(): boolean {
     return this.#bytes === 0
   }
@@ -73,7 +72,10 @@ export class Segmenter<Message extends ChannelMessage> {
 
   push(message: Message): void {
     this.#queue.push(message)
-    this.#bytes += HEADER_BYTES + message.data.length
+  }
+
+  setStopped(isStopped: boolean): void {
+    this.#queue.isStopped = isStopped
   }
 
   /** The next payload, and the messages that end in it. */
@@ -82,7 +84,8 @@ export class Segmenter<Message extends ChannelMessage> {
     const completes: Message[] = []
     let at = 0
     while (at + HEADER_BYTES <= payload.length) {
-      const { channel, data } = this.#queue.first as Message
+      const message = this.#current ?? this.#queue.first
+      const { channel, data } = message
       const length = Math.min(data.length - this.#offset, payload.length - at - HEADER_BYTES)
       const end = this.#offset + length
       const isFinal = end === data.length
@@ -90,28 +93,31 @@ export class Segmenter<Message extends ChannelMessage> {
       putUint16(payload, at, (channel << CHANNEL_SHIFT) | (isFinal ? FINAL : 0) | length)
       payload.set(length === data.length ? data : data.subarray(this.#offset, end), at + HEADER_BYTES)
       at += HEADER_BYTES + length
-      this.#bytes -= isFinal ? HEADER_BYTES + length : length
+      if (this.#current === undefined) this.#queue.shift()
+      this.#current = isFinal ? undefined : message
       this.#offset = isFinal ? 0 : end
-      if (isFinal) completes.push(this.#queue.shift() as Message)
+      if (isFinal) completes.push(message)
     }
     return { payload: at === payload.length ? payload : payload.subarray(0, at), completes }
   }
 
   /** Removes and returns the matching messages of which nothing has been cut yet. */
   discard(matches: (message: Message) => boolean): readonly Message[] {
-    const discarded: Message[] = []
-    for (const [index, message] of this.#queue.drain().entries()) {
-      const hasBegun = index === 0 && this.#offset > 0
-      if (hasBegun || !matches(message)) this.#queue.push(message)
-      else discarded.push(message)
-    }
-    for (const { data } of discarded) this.#bytes -= HEADER_BYTES + data.length
-    return discarded
+    return this.#queue.discard(matches)
   }
 
   drain(): readonly Message[] {
-    this.#bytes = this.#offset = 0
-    return this.#queue.drain()
+    const current = this.#current
+    const queued = this.#queue.discard(() => true)
+    this.#current = undefined
+    this.#offset = 0
+    return current === undefined ? queued : [current, ...queued]
+  }
+
+  /** All that may be cut now. */
+  get #bytes(): number {
+    const rest = this.#current === undefined ? 0 : HEADER_BYTES + this.#current.data.length - this.#offset
+    return rest + this.#queue.readyBytes
   }
 
   #allocate(): Uint8Array {

@@ -154,6 +154,13 @@ export class Sender<Message extends ChannelMessage> {
     return this.#batchUntil !== NEVER && !this.#mayHold(this.#batchUntil, now)
   }
 
+  /** The stream is idle while only stopped messages are queued. */
+  setStopped(isStopped: boolean, now: Instant): void {
+    const wasIdle = this.isIdle
+    this.#segmenter.setStopped(isStopped)
+    if (wasIdle && !this.isIdle) this.#resume(now)
+  }
+
   discard(matches: (message: Message) => boolean): readonly Message[] {
     return this.#segmenter.discard(matches)
   }
