@@ -20,7 +20,8 @@ departed: worker-1 left
 rollcall_members{member="api-1",state="alive"} 1
 rollcall_members{member="api-1",state="suspect"} 0
 rollcall_members{member="api-1",state="failed"} 0
-rollcall_members{member="api-1",state="left"} 1`,
+rollcall_members{member="api-1",state="left"} 1
+rollcall_members{member="api-1",state="hidden"} 0`,
   job: `
 worker-1 cleans up from now on
 worker-2 cleans up from now on

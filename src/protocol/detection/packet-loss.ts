@@ -5,6 +5,7 @@
  */
 import type { Outbox } from '../outbox.ts'
 import type { Settings } from '../settings/settings.ts'
+import { naturalLogarithm } from '../tools/arithmetic.ts'
 import { BoundedMap } from '../tools/bounded-map.ts'
 import type { Instant, Sequence } from '../types.ts'
 import type { Probe } from './prober.ts'
@@ -148,7 +149,7 @@ export class PacketLoss {
       return
     }
     const chances = (byPeer.size * 1000) / this.#parts.settings.probeIntervalMs
-    if (share < LOSSY_SHARE || total * divergence(share) < LEAST_EVIDENCE + Math.log(chances)) return
+    if (share < LOSSY_SHARE || total * divergence(share) < LEAST_EVIDENCE + naturalLogarithm(chances)) return
     if (tallies.filter(({ lost }) => lost > 0).length < LEAST_LOSSY_PEERS) return
     if (tallies.some((tally) => tally.lost === 0 && tally.total >= CLEAN_SAMPLES)) return
     this.#episode = { since: now, share }
@@ -162,6 +163,6 @@ function tallyOf(samples: readonly Sample[]): Tally {
 
 /** How strongly each sample speaks against {@link TOLERATED_SHARE}: the Kullback-Leibler divergence of the two shares. */
 function divergence(share: number): number {
-  const term = (seen: number, expected: number): number => (seen === 0 ? 0 : seen * Math.log(seen / expected))
+  const term = (seen: number, expected: number): number => (seen === 0 ? 0 : seen * naturalLogarithm(seen / expected))
   return term(share, TOLERATED_SHARE) + term(1 - share, 1 - TOLERATED_SHARE)
 }
