@@ -152,13 +152,14 @@ class Rollout {
 
   /** The old member keeps to the advice of its release, and skips members that are leaving. */
   #dispatch(number) {
-    for (const sender of [this.dispatcher, this.old])
-      for (const { name, leaving } of podsOf(sender)) {
-        const job = `${sender.self.name}-${number}`
-        if ((leaving && sender === this.old) || !sender.send(name, job)) continue
-        this.owed.push(`${name} job ${job}`)
-        if (leaving) this.lateJobs++
-      }
+    for (const sender of [this.dispatcher, this.old]) {
+      const pods = podsOf(sender).filter(({ leaving }) => !leaving || sender === this.dispatcher)
+      const { name, leaving } = pods[number % pods.length]
+      const job = `${sender.self.name}-${number}`
+      if (!sender.send(name, job)) continue
+      this.owed.push(`${name} job ${job}`)
+      if (leaving) this.lateJobs++
+    }
   }
 
   async #charge(number) {
