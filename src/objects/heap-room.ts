@@ -16,8 +16,9 @@ const SOONEST_FULL = 1 / 2
 const LEAST_SHARE = 1 / 2
 /** Objects that together would stay below this share of the limit are not what fills the heap, and stay. */
 const SMALL = 1 / 16
-/** From this excess on, an object that only looks small is unloaded too. */
-const CRITICAL_EXCESS = 1 / 3
+/** An object that only looks small is unloaded too once the full heap has grown by this share of its limit, or has reached that one. */
+const CRITICAL_GROWTH = 1 / 16
+const CRITICAL = 5 / 6
 /** Measuring lets other work run after this time. The next check goes on with the rest. */
 const SLICE_MS = 4
 /** A check follows each load, so it must unload more than that has added, however little CPU the process gets. */
@@ -37,6 +38,8 @@ export class HeapRoom {
   readonly #collections: Collections
   readonly #now: () => number
   #plan: Plan | undefined
+  /** The lowest share of the limit since the heap has become full, or was last critical. */
+  #lowest = Infinity
 
   constructor(collections: Collections, now: () => number) {
     this.#collections = collections
@@ -53,7 +56,7 @@ export class HeapRoom {
   ): Generator<readonly [Item, CollectedHeap]> {
     const heap = this.#collections.take()
     // A plan is carried out whole, or the heap would stay just below full, where V8 collects most often.
-    if (heap !== undefined) this.#plan ??= planFor(heap, count)
+    if (heap !== undefined) this.#plan ??= this.#planFor(heap, count)
     const plan = this.#plan
     if (plan === undefined) return
     const until = this.#now() + SLICE_MS
@@ -76,19 +79,20 @@ export class HeapRoom {
     this.#collections.pause()
     this.#plan = undefined
   }
-}
 
-/** Undefined if the heap has room. */
-function planFor(heap: CollectedHeap, count: number): Plan | undefined {
-  const { usedBytes, limitBytes, headroomBytes } = heap
-  const fullBytes = Math.max(SOONEST_FULL * limitBytes, Math.min(FULL * limitBytes, limitBytes - headroomBytes))
-  if (usedBytes <= fullBytes) return undefined
-  const excess = (usedBytes - fullBytes) / (limitBytes - fullBytes)
-  return {
-    heap,
-    smallBytes: (SMALL * limitBytes) / count,
-    isCritical: excess >= CRITICAL_EXCESS,
-    left: Math.ceil(count * (LEAST_SHARE + (1 - LEAST_SHARE) * excess)),
+  /** Undefined if the heap has room. */
+  #planFor(heap: CollectedHeap, count: number): Plan | undefined {
+    const { usedBytes, limitBytes, headroomBytes } = heap
+    const used = usedBytes / limitBytes
+    const full = Math.max(SOONEST_FULL, Math.min(FULL, 1 - headroomBytes / limitBytes))
+    if (used <= full) {
+      this.#lowest = Infinity
+      return undefined
+    }
+    const isCritical = used >= CRITICAL || used - this.#lowest >= CRITICAL_GROWTH
+    this.#lowest = isCritical ? used : Math.min(this.#lowest, used)
+    const share = LEAST_SHARE + ((1 - LEAST_SHARE) * (used - full)) / (1 - full)
+    return { heap, smallBytes: (SMALL * limitBytes) / count, isCritical, left: Math.ceil(count * share) }
   }
 }
 

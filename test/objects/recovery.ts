@@ -62,7 +62,7 @@ async function startRemote(start, hangs, more = {}) {
 /** A heap of 1 MB, in which each loaded key takes `bytesOf(key)`. As in V8, a collection is due when half of the free part has filled. */
 async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
   const limitBytes = 1_000_000
-  const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0, left: 0, isFollowed: false }
+  const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0, left: 0, headroom: 0, isFollowed: false }
   const used = () => heap.own + heap.garbage + [...heap.open].reduce((sum, key) => sum + bytesOf(key), 0)
   function settings(_table, _name, cluster) {
     cluster.objectsSupport.surroundings.collections = () => ({
@@ -71,7 +71,7 @@ async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
         if (2 * used() < heap.left + limitBytes) return undefined
         heap.garbage = 0
         heap.left = used()
-        return { usedBytes: heap.left, limitBytes, headroomBytes: 0 }
+        return { usedBytes: heap.left, limitBytes, headroomBytes: heap.headroom }
       },
       pause: () => (heap.isFollowed = false),
     })
@@ -91,6 +91,16 @@ async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
       for (const key of keys) await size(key)
     })
   return { sim, heap, read, warnings, loads: () => stats(names[0]).loads }
+}
+
+class Document {
+  #text
+  constructor(text) {
+    this.#text = text
+  }
+  get length() {
+    return this.#text.length
+  }
 }
 
 export const RECOVERY = {
@@ -158,15 +168,6 @@ export const RECOVERY = {
   },
 
   async 'objects with private fields make room'(start) {
-    class Document {
-      #text
-      constructor(text) {
-        this.#text = text
-      }
-      get length() {
-        return this.#text.length
-      }
-    }
     const { heap, read } = await startHeap(
       start,
       () => 20_000,
@@ -174,6 +175,23 @@ export const RECOVERY = {
     )
     await read(range(200).map((index) => `k${index}`))
     expect(heap.peak).toBeLessThan(1_000_000)
+  },
+
+  async 'objects with private fields make room in a full heap that grows'(start) {
+    const { sim, heap, read } = await startHeap(
+      start,
+      () => 1000,
+      (text) => new Document(text),
+    )
+    await read(range(10).map((index) => `k${index}`))
+    heap.headroom = 500_000
+    const counts = []
+    for (const own of [600_000, 640_000, 670_000]) {
+      Object.assign(heap, { own, garbage: 300_000 })
+      await sim.run(1500)
+      counts.push(heap.open.size)
+    }
+    expect(counts).toEqual([10, 10, 3])
   },
 
   async 'objects in use stay while the heap has room'(start) {
@@ -193,7 +211,7 @@ export const RECOVERY = {
     const keys = range(10).map((index) => `k${index}`)
     await read(keys)
     await sim.run(11_000)
-    heap.own = 600_000
+    heap.own = 590_000
     await sim.run(1500)
     expect([heap.open.size, warnings]).toEqual([4, []])
     await read(keys)
