@@ -2,7 +2,7 @@
  * Lets a closed server finish its replies, and then ends its connections. The simulator's programs use this too.
  *
  * Node has no public list of a server's connections, and its channels miss what began before a subscription. So this reads the
- * list that `closeAllConnections()` uses. Bun has none, and keeps its own behaviour for the requests that are open.
+ * list that `closeAllConnections()` uses. Bun and Deno lack it, and keep their own behaviour for the open requests.
  */
 import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import type { Server, Socket } from 'node:net'
@@ -56,7 +56,9 @@ function speaksHttp1(server: Server): server is HttpServer {
 
 function connectionsOf(server: Server): Connections | undefined {
   const key = Object.getOwnPropertySymbols(server).find(({ description }) => description === 'http.server.connections')
-  return key && Reflect.get(server, key)
+  const list: Partial<Connections> | undefined = key && Reflect.get(server, key)
+  // Deno keeps something else under that key.
+  return list?.all && list.idle ? (list as Connections) : undefined
 }
 
 /** close() ends only the connections that are idle at that moment. This ends the others, and returns how to take that back. */
