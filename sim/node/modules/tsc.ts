@@ -74,7 +74,7 @@ export function compileAlone(tsc: Tsc, { path, text, format, project = {} }: Uni
   })
 }
 
-function overridesOfProject({ major }: Tsc, { path, project = {} }: Unit): Options {
+function overridesOfProject({ major }: Tsc, { path, format, project = {} }: Unit): Options {
   const { target, module, noEmit, emitDeclarationOnly, esModuleInterop } = project
   const hasOtherCompiler = (): boolean => Boolean(noEmit || emitDeclarationOnly) || findEsbuild(path) !== undefined
   // In ES5, loops skip the items of a Set, and classes cannot extend Node's. No service is built with that default of TypeScript 5.
@@ -83,6 +83,7 @@ function overridesOfProject({ major }: Tsc, { path, project = {} }: Unit): Optio
   const addsInterop = avoidsEs5 && esModuleInterop === undefined && (module === undefined || hasOtherCompiler())
   return {
     ...(path.endsWith('x') && !/^react(?:$|-jsx)/i.test(String(project['jsx'])) && { jsx: 'react' }),
+    ...(/^(?:amd|umd|system)$/i.test(String(module)) && FORMATS[format]),
     ...(avoidsEs5 && modernTarget({ project })),
     ...(addsInterop && { esModuleInterop: true }),
   }

@@ -79,6 +79,7 @@ describe.each([5, 6, 7])('With TypeScript %i', (version) => {
     ['the module commonjs in an ES package', { module: 'commonjs' }, 'module', `await 0\n${SHOW}`],
     ['the module esnext in a CommonJS package', { module: 'esnext' }, 'commonjs', SHOW],
     ['decorators under the target ESNext', { target: 'esnext' }, 'module', `@(() => {}) class A {}\n${SHOW}`],
+    ['the module AMD', { module: 'amd' }, 'none', SHOW],
     ['no target', { target: null, module: null }, 'module', 'console.log(...new Set([80]))'],
     ['noEmit and ES5', { noEmit: true, target: 'es5', module: 'commonjs' }, 'none', 'console.log(...new Set([80]))'],
     ['outFile', { module: 'commonjs', outFile: 'all.js', noEmitOnError: true }, 'none', `${SHOW} as string`],
