@@ -57,11 +57,11 @@ describe('Beside a loop over events()', () => {
     ['follows the members', ({ type, member }) => type === 'join' && member.name],
     ['logs each event', (event) => expect(inspect(event)).not.toContain('Getter')],
   ])('that %s, a later handler gets the messages that waited, in order', async (_title, body) => {
-    expect(await sendBeside(body, 500)).toMatchObject({ handled: range(21), warnings: [], unhandled: 0 })
+    expect(await sendBeside(body, 8000)).toMatchObject({ handled: range(21), warnings: [], unhandled: 0 })
   })
 
-  it('a handler that comes after five seconds is told what it has missed', async () => {
-    expect(await sendBeside(() => {}, 6000)).toMatchObject({
+  it('a handler that comes after a minute is told what it has missed', async () => {
+    expect(await sendBeside(() => {}, 61_000)).toMatchObject({
       handled: [20],
       earlierWarnings: 0,
       warnings: [{ code: 'ROLLCALL_OVERFLOW' }],

@@ -10,6 +10,7 @@ import { changesContract } from './changes.ts'
 import { contextContract } from './context.ts'
 import { contract } from './contract.ts'
 import { dataContract } from './data.ts'
+import { deliveryContract } from './delivery.ts'
 import { furtherContract } from './edge-cases.ts'
 import { leaseContract } from './lease.ts'
 import { localRequestsContract } from './local-requests.ts'
@@ -18,7 +19,7 @@ import { poolContract } from './pool.ts'
 import { messagesContract } from './messages.ts'
 import { presenceContract } from './presence.ts'
 import { topicsContract } from './topics.ts'
-import { type ContractDriver, type ContractWorld, QUICK } from './world.ts'
+import { type ContractDriver, type ContractWorld, type ProcessMemory, QUICK } from './world.ts'
 
 const LATENCY_MS = [0.1, 0.5] as const
 
@@ -40,11 +41,18 @@ class VirtualContractWorld implements ContractWorld {
     return this.#world.uncaughtErrors
   }
 
-  make<M>(options: Partial<ClusterOptions<M>> = {}): Cluster<M> {
+  make<M>(options: Partial<ClusterOptions<M>> = {}, memory: ProcessMemory = {}): Cluster<M> {
     const process = this.#process()
-    const surroundings = sharedSurroundings(process, { name: 'machine', uncaught: (error) => process.uncaught(error) } as CodeOwner)
+    const surroundings = Object.assign(
+      sharedSurroundings(process, { name: 'machine', uncaught: (error) => process.uncaught(error) } as CodeOwner),
+      memory,
+    )
     // Not 0: the next one would be given the port of one that has ended, where a test wants nobody.
-    const cluster = new Cluster<M>({ port: 20_000 + this.#lives, ...QUICK, ...options }, surroundings, this.#clones ? cloningPort(surroundings) : undefined)
+    const cluster = new Cluster<M>(
+      { port: 20_000 + this.#lives, ...QUICK, ...options },
+      surroundings,
+      this.#clones ? cloningPort(surroundings) : undefined,
+    )
     this.#processes.set(cluster as Cluster, process)
     return cluster
   }
@@ -69,7 +77,10 @@ class VirtualContractWorld implements ContractWorld {
   }
 
   async takenPort(): Promise<number> {
-    const transport = await this.#process().bind({ host: '0.0.0.0', port: 0, unref: false }, { datagram: () => {}, trouble: () => {} })
+    const transport = await this.#process().bind(
+      { host: '0.0.0.0', port: 0, unref: false },
+      { datagram: () => {}, trouble: () => {} },
+    )
     return transport.bound.port
   }
 
@@ -99,6 +110,7 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   furtherContract(driver)
   messagesContract(driver)
   dataContract(driver)
+  deliveryContract(driver)
   localRequestsContract(driver)
   methodsContract(driver)
   poolContract(driver)

@@ -1,9 +1,13 @@
 /** What the contract suite needs of a world, so that the same sentences hold over real sockets and over the simulated network. */
 import type { Cluster, ClusterEvents, ClusterOptions, Member } from '../../src/index.ts'
+import type { Surroundings } from '../../src/surroundings.ts'
+
+/** Stands in for that of the process. */
+export type ProcessMemory = Pick<Surroundings, 'memoryLimits' | 'heap'>
 
 export interface ContractWorld {
   /** A cluster of its own host, quick settings unless others are given. Not started. */
-  make<M>(options?: Partial<ClusterOptions<M>>): Cluster<M>
+  make<M>(options?: Partial<ClusterOptions<M>>, memory?: ProcessMemory): Cluster<M>
   /** Waits for a promise; fails where it takes more than so many milliseconds of this world's time. */
   settle<Value>(promise: Promise<Value>, withinMs?: number): Promise<Value>
   /** Ends a cluster as if its process had died: no good-bye. */

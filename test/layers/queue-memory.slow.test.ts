@@ -148,9 +148,11 @@ const QUEUES = {
     },
     fill: (rig) => fill(rig, 4, 129, () => rig.a.send('b', rig.item)).then(() => rig.sim.run(2000)),
   },
-  'the messages that wait for the first handler': {
+  'the messages that wait for a handler': {
     items: DECODED,
     countedMiB: 128,
+    // Before its first handler, a member would stop the sender.
+    prepare: ({ b }) => b.on('message', never).off('message', never),
     fill: (rig) => sendUntilDropped(rig, { tiny: 25_000, large: 200, records: 100 }[rig.kind]),
   },
   'a reader of events()': {

@@ -5,6 +5,7 @@ import { contract } from '../contract/contract.ts'
 import { changesContract } from '../contract/changes.ts'
 import { contextContract } from '../contract/context.ts'
 import { dataContract } from '../contract/data.ts'
+import { deliveryContract } from '../contract/delivery.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
 import { leaseContract } from '../contract/lease.ts'
 import { localRequestsContract } from '../contract/local-requests.ts'
@@ -13,7 +14,7 @@ import { poolContract } from '../contract/pool.ts'
 import { messagesContract } from '../contract/messages.ts'
 import { presenceContract } from '../contract/presence.ts'
 import { topicsContract } from '../contract/topics.ts'
-import type { ContractDriver, ContractWorld } from '../contract/world.ts'
+import type { ContractDriver, ContractWorld, ProcessMemory } from '../contract/world.ts'
 import { QUICK } from '../contract/world.ts'
 import type { ClusterOptions } from '../../src/index.ts'
 import { Cluster } from '../../src/index.ts'
@@ -30,8 +31,8 @@ class UdpContractWorld implements ContractWorld {
     this.#thread = thread
   }
 
-  make<M>(options: Partial<ClusterOptions<M>> = {}): Cluster<M> {
-    const surroundings: Surroundings = { ...builtSurroundings(), uncaught: (error) => void this.uncaught.push(error) }
+  make<M>(options: Partial<ClusterOptions<M>> = {}, memory: ProcessMemory = {}): Cluster<M> {
+    const surroundings: Surroundings = { ...builtSurroundings(), ...memory, uncaught: (error) => void this.uncaught.push(error) }
     const cluster = new Cluster<M>({ host: '127.0.0.1', port: 0, thread: this.#thread, ...QUICK, ...options }, surroundings)
     this.#clusters.push(cluster as Cluster)
     return cluster
@@ -80,6 +81,7 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   furtherContract(driver)
   messagesContract(driver)
   dataContract(driver)
+  deliveryContract(driver)
   localRequestsContract(driver)
   methodsContract(driver)
   poolContract(driver)

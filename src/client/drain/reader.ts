@@ -48,6 +48,10 @@ export class Reader<Item> extends ItemStream<Item> {
   }
 
   /** Only a loop is sure to ask for the next item, or to end its stream. */
+  get isLoop(): boolean {
+    return this.#isLoop
+  }
+
   override [Symbol.asyncIterator](): this {
     this.#isLoop = true
     return this

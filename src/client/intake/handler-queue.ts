@@ -4,7 +4,7 @@
  * A call begins while there is memory for it (pending-calls.ts). Other messages wait in a mailbox, and their senders are
  * asked to wait too (sender-holds.ts).
  */
-import { STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
+import { HOLD_BYTES, STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../surroundings.ts'
 import type { Drain } from '../drain/drain.ts'
 import { HandlerWork } from '../drain/handler-work.ts'
@@ -21,9 +21,6 @@ import type { SenderHolds } from './sender-holds.ts'
 
 /** A suspended call and its promises. */
 const CALL_BYTES = 512
-
-/** With more than this waiting, the senders are asked to wait, until half of it is left. */
-const HOLD_BYTES = 128 * 1024
 
 /** The same for a backlog that takes this long, so that a leave can finish it soon. */
 const HOLD_MS = 4000
@@ -199,10 +196,12 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   #enqueue(item: Item): void {
     const mailbox = (this.#mailbox ??= this.#newMailbox())
+    const canHold = this.canHold(item)
     const isBehind = mailbox.bytes > HOLD_BYTES || this.#backlogMs > HOLD_MS
-    const outcome = mailbox.add(item, this.#mayBurst)
+    const outcome = mailbox.add(item, this.#mayBurst || (canHold && this.holds.mayStop))
     if (outcome === 'queued') this.#work.onQueued()
-    if (isBehind && outcome !== 'dropped' && this.canHold(item)) this.holds.add(item.from)
+    if (isBehind && outcome !== 'dropped' && canHold) this.holds.add(item.from)
+    if (outcome !== 'dropped' && canHold) this.holds.onGrown(item.from, mailbox.bytes)
     this.#check ??= this.#scheduleCheck()
     if (outcome === 'overflow') this.drop(item, 'overflow')
   }
@@ -214,6 +213,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
     this.#stalledMs = 0
     this.#take(entry)
     this.#work.onTaken()
+    this.holds.onShrunk(this.#mailbox?.bytes ?? 0)
     if ((this.#mailbox?.bytes ?? 0) <= HOLD_BYTES / 2 && this.#backlogMs <= HOLD_MS / 2) this.holds.release()
   }
 

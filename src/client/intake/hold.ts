@@ -11,9 +11,17 @@ import { earlierOf, type Ticket } from '../drain/tickets.ts'
 import { ANY_HANDLER, type Entry, type Work } from '../drain/work.ts'
 import type { Memory } from '../memory.ts'
 import { type Inbox, SHARED_TURN } from './inbox.ts'
+import type { SenderHolds } from './sender-holds.ts'
 
 /** Long enough for a member to be listed here, or for a service to get ready after start(). */
 export const HOLD_MS = 5000
+
+/** Lets a message outlast {@link HOLD_MS}. Those of one key must all end at the same time. */
+export interface Reprieve {
+  readonly until: number
+  /** Called when messages begin to outlast it. */
+  readonly onUsed?: () => void
+}
 
 export interface Held {
   /** The memory that it holds. */
@@ -21,6 +29,7 @@ export interface Held {
   readonly ticket: Ticket
   /** Whether it is a one-way message, and no request. */
   readonly isOneWay?: boolean
+  readonly reprieve?: Reprieve
   /** Whether what it waits for exists now. */
   isReady(): boolean
   /** Called in a turn of the inbox. */
@@ -33,6 +42,8 @@ interface Line {
   readonly key: string
   /** Oldest first. */
   readonly items: Queue<{ readonly item: Held; readonly since: number }>
+  /** Older than those: the messages with a reprieve that have outlasted {@link HOLD_MS}. Others expire behind them. */
+  readonly reprieved: Queue<Held>
   bytes: number
   readonly release: () => void
 }
@@ -46,6 +57,8 @@ interface HoldContext {
 }
 
 export class Hold implements Entry {
+  /** Defined once sends have waited for the first handler. */
+  senders: Pick<SenderHolds, 'isStopping' | 'onShrunk'> | undefined
   readonly waitsFor: typeof ANY_HANDLER = ANY_HANDLER
   readonly #context: HoldContext
   /** The messages of one key keep their order. Bound: the account of received messages. */
@@ -69,6 +82,10 @@ export class Hold implements Entry {
     return this.#lines.values().some((line) => readyItemOf(line)?.isOneWay === true)
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** Whether messages should wait encoded. Many decoded survivors make the young generation grow. */
   get isLong(): boolean {
     return this.#bytes > UNPACKED_SHARE * this.#context.memory.received.bytes
@@ -81,12 +98,13 @@ export class Hold implements Entry {
 
   /** `turn` is the name under which the inbox delivers the messages of that key. */
   add(key: string, item: Held, turn: string = SHARED_TURN): void {
+    const { received } = this.#context.memory
     const line = this.#lines.get(key) ?? this.#open(key, turn)
     line.items.push({ item, since: this.#context.surroundings.now() })
     this.#count(line, item.bytes)
     // From the longest line, so that a flood from a hidden member does not displace the messages of others.
     // The only message stays, however large it is.
-    while (this.#bytes > item.bytes && !this.#context.memory.received.allowsCommon(this.#bytes, 0))
+    while (this.#bytes > item.bytes && !received.keepsCommon(this.#bytes, this.senders?.isStopping === true))
       this.#shift(this.#lines.values().reduce((one, other) => (other.bytes > one.bytes ? other : one))).drop(true)
     this.#armExpiry()
   }
@@ -114,7 +132,7 @@ export class Hold implements Entry {
 
   /** Drops all that is held. */
   end(): void {
-    for (const line of this.#lines.values()) while (line.items.size > 0) this.#shift(line).drop(false)
+    for (const line of this.#lines.values()) while (firstOf(line) !== undefined) this.#shift(line).drop(false)
   }
 
   #open(key: string, turn: string): Line {
@@ -123,19 +141,23 @@ export class Hold implements Entry {
       hasNext: () => readyItemOf(line) !== undefined,
       next: () => this.#shift(line).deliver(),
     })
-    const line: Line = { key, items: new Queue(), bytes: 0, release }
+    const line: Line = { key, items: new Queue(), reprieved: new Queue(), bytes: 0, release }
     this.#lines.set(key, line)
     work.add(this)
     return line
   }
 
   #shift(line: Line): Held {
-    const { item } = line.items.shift() as { readonly item: Held }
+    return this.#forget(line, line.reprieved.shift() ?? (line.items.shift()?.item as Held))
+  }
+
+  #forget(line: Line, item: Held): Held {
     const { work } = this.#context
     this.#count(line, -item.bytes)
-    if (line.items.size === 0) this.#lines.delete(line.key)
+    if (firstOf(line) === undefined) this.#lines.delete(line.key)
     if (this.#lines.size > 0) work.changed()
     else this.#onEmpty()
+    this.senders?.onShrunk(this.#bytes)
     return item
   }
 
@@ -157,25 +179,42 @@ export class Hold implements Entry {
     const { surroundings } = this.#context
     const now = surroundings.now()
     // A line that is ready now may have to wait again, if its handler is removed.
-    let since = now
+    let dueAt = now + HOLD_MS
     for (const line of this.#lines.values())
-      if (readyItemOf(line) === undefined) since = Math.min(since, line.items.first?.since ?? now)
-    this.#expiry = surroundings.timer(Math.max(0, since + HOLD_MS - now) + 1, () => this.#expire(), { unref: true })
+      if (readyItemOf(line) === undefined)
+        dueAt = Math.min(dueAt, (line.items.first?.since ?? now) + HOLD_MS, reprieveEndOf(line))
+    this.#expiry = surroundings.timer(Math.max(0, dueAt - now) + 1, () => this.#expire(), { unref: true })
   }
 
   #expire(): void {
-    const oldest = this.#context.surroundings.now() - HOLD_MS
-    for (const line of this.#lines.values())
-      while ((line.items.first?.since ?? Infinity) < oldest && readyItemOf(line) === undefined)
-        this.#shift(line).drop(false)
+    const now = this.#context.surroundings.now()
+    for (const line of this.#lines.values()) {
+      while (reprieveEndOf(line) <= now && readyItemOf(line) === undefined) this.#shift(line).drop(false)
+      while ((line.items.first?.since ?? Infinity) < now - HOLD_MS && readyItemOf(line) === undefined)
+        this.#onDue(line, line.items.shift()?.item as Held, now)
+    }
     this.#expiry = undefined
     // What waited behind a dropped message may be ready.
     this.release()
     this.#armExpiry()
   }
+
+  #onDue(line: Line, item: Held, now: number): void {
+    if (item.reprieve === undefined || item.reprieve.until <= now) return this.#forget(line, item).drop(false)
+    line.reprieved.push(item)
+    if (line.reprieved.size === 1) item.reprieve.onUsed?.()
+  }
 }
 
-function readyItemOf({ items }: Line): Held | undefined {
-  const item = items.first?.item
+function firstOf({ items, reprieved }: Line): Held | undefined {
+  return reprieved.first ?? items.first?.item
+}
+
+function reprieveEndOf({ reprieved }: Line): number {
+  return reprieved.first?.reprieve?.until ?? Infinity
+}
+
+function readyItemOf(line: Line): Held | undefined {
+  const item = firstOf(line)
   return item?.isReady() === true ? item : undefined
 }

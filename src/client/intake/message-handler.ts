@@ -4,7 +4,7 @@ import type { Isolated } from '../isolate.ts'
 import type { Arrival } from './arrival.ts'
 import { MESSAGE_BYTES } from './footprint.ts'
 import { type DropCause, HandlerQueue, type QueueContext } from './handler-queue.ts'
-import { type HoldsContext, SenderHolds } from './sender-holds.ts'
+import type { SenderHolds } from './sender-holds.ts'
 
 /** For the caller of `ask()`. */
 const REFUSALS: Readonly<Record<DropCause, string>> = {
@@ -17,9 +17,7 @@ const REFUSALS: Readonly<Record<DropCause, string>> = {
 export class MessageHandler<M> extends HandlerQueue<M, Arrival<M>> {
   readonly #call: Isolated<unknown[]>
 
-  constructor(call: Isolated<unknown[]>, context: QueueContext<M>, signal: HoldsContext['signal']) {
-    // The hold never expires: a refused send() stops nobody else, and an accepted one would be lost.
-    const holds = new SenderHolds({ surroundings: context.surroundings, signal, onExpired: undefined })
+  constructor(call: Isolated<unknown[]>, context: QueueContext<M>, holds: SenderHolds) {
     super(context, { name: 'a "message" handler', concurrency: Infinity, overheadBytes: MESSAGE_BYTES, holds })
     this.#call = call
   }

@@ -24,6 +24,7 @@ const TYPES = [
   'hold',
   'release',
 ] as const
+const FROM_SUBSCRIBER = new Set<unknown>(['subscriptions', 'subscribe', 'unsubscribe', 'hold', 'release'])
 const AGE_BYTES = 4
 const MAX_AGE_MS = 0xffff_ffff
 
@@ -49,6 +50,11 @@ export function isData(frame: Uint8Array): boolean {
 /** An `end` frame vouches for the data before it, so the two are only ever discarded together. */
 export function isDataOrEnd(frame: Uint8Array): boolean {
   return isData(frame) || frame[0] === TYPES.indexOf('end')
+}
+
+/** Whether a subscriber sends it to a publisher. */
+export function isFromSubscriber(frame: Uint8Array): boolean {
+  return FROM_SUBSCRIBER.has(TYPES[frame[0] ?? TYPES.length])
 }
 
 export function encodeControl(frame: Exclude<Frame, { type: 'data' }>): Uint8Array {

@@ -1,4 +1,6 @@
 /** The memory for messages that wait. It follows the limits of the process, so that no slow peer can end it. */
+import { HOLD_BYTES } from './queue-limits.ts'
+
 const MIB = 1024 * 1024
 
 /** What the process needs for itself and for a service of moderate size. */
@@ -81,8 +83,18 @@ export class Account {
     return 2 * queueBytes <= this.bytes - this.used - addedBytes
   }
 
-  /** The same for a queue with the messages of all peers, which may hold twice as much. */
+  /** Whether a queue holds over a quarter of what is free. That is half of its limit, so what is in transit still fits. */
+  isNearlyFull(queueBytes: number): boolean {
+    return queueBytes > HOLD_BYTES && !this.allows(2 * queueBytes, 0)
+  }
+
+  /** As {@link allows}, for a queue with the messages of all peers, which may hold twice as much. */
   allowsCommon(queueBytes: number, addedBytes: number): boolean {
     return this.allows(queueBytes / 2, addedBytes)
+  }
+
+  /** Whether such a queue may keep so much. If it has stopped its senders, it also has room for what each has in transit. */
+  keepsCommon(queueBytes: number, isStopping: boolean): boolean {
+    return this.allowsCommon(isStopping ? queueBytes / 3 : queueBytes, 0)
   }
 }

@@ -78,7 +78,7 @@ describe('A service that listens late', () => {
     const town = new Town()
     const [a, b] = await town.members(2)
     a.send('m1', 'outdated')
-    await town.run(HOLD_MS)
+    await town.run(61_000)
     for (const data of ['one', 'two']) {
       a.send('m1', data)
       await town.run(10)

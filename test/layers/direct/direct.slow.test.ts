@@ -218,11 +218,14 @@ describe.each(
     const { sim, a, b, c } = await trio()
     const warnings = warningsOf(c)
     for (const name of ['m1', 'm2']) for (const index of range(300)) a.send(name, index)
-    await sim.run(4900)
+    await sim.run(59_900)
     const received = listen(b)
     await sim.run(1000)
     expect(received).toEqual(range(300))
     expect([b, c].map((cluster) => cluster.stats().messaging.unhandled)).toEqual([0, 300])
-    expect(warnings).toEqual([expect.stringContaining('no handler')])
+    expect(warnings).toEqual([
+      expect.stringMatching(/^messages are waiting/),
+      expect.stringMatching(/dropped: there is no handler/),
+    ])
   })
 })

@@ -1,13 +1,15 @@
-/** `publish()` rejects for the messages that its own queue drops. The budget is 256 MiB in the simulator. */
+/** `publish()` rejects for the messages that its own queue drops. */
 import { expect, it } from 'vitest'
+import { useLeastBudget } from '../../support/least-budget.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'
 import { range, record } from './support.ts'
 
-const BODY = new Uint8Array(1_000_000)
+const BODY = new Uint8Array(125_000)
 const OVERFLOW = { code: 'ROLLCALL_OVERFLOW' }
 
 /** The first member publishes. Large datagrams make megabytes cheap to simulate. */
 async function start({ members: size = 2, thread = false, isKnown = true, network = {} } = {}) {
+  useLeastBudget()
   const options = () => ({ mtu: 65_535, thread })
   const setup = await startMembers({ members: size, checks: false, network: { mtu: 65_535, ...network }, options })
   const [publisher, ...peers] = setup.members
@@ -29,7 +31,7 @@ it.each([
   const { sim, logs, publish, names } = await start(setup)
   // The queue overflows among small messages, which share their promises.
   const bodyOf = (id) => (id < 78 ? BODY : BODY.subarray(0, 10_000))
-  const results = await sim.settle(Promise.allSettled(range(1400).map((id) => publish(id, bodyOf(id)))))
+  const results = await sim.settle(Promise.allSettled(range(400).map((id) => publish(id, bodyOf(id)))))
   const [resolved, rejected] = [idsWith('fulfilled', results), idsWith('rejected', results)]
   expect(results.at(-1).reason).toMatchObject(OVERFLOW)
   await sim.settle(Promise.all(rejected.map((id) => publish(id, bodyOf(id)))))
