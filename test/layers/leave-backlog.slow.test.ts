@@ -142,7 +142,7 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
   it.each([
     ['', false],
     [', beside a dead peer', true],
-  ])('handles the backlog of a steady stream, and ends before its limit%s', async (_, hasDeadPeer) => {
+  ])('handles the backlog of a steady stream, and all that send() accepts meanwhile%s', async (_, hasDeadPeer) => {
     const { sim, cluster, members, leave } = await start(3)
     const sender = sim.cluster(members[1])
     let [sent, handled] = [0, 0]
@@ -157,14 +157,9 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
     send()
     await sim.run(1500)
     if (hasDeadPeer) sim.vanish(members[2])
-    const sentBefore = sent
-    // The backlog takes 4.5 s. What is sent after that must not prolong the leave.
-    expect(await leave()).toBeLessThan(4500 + 2000)
-    expect(handled).toBeGreaterThanOrEqual(sentBefore)
-    // The late ones are dropped, but each is counted.
-    const { unhandled } = cluster.stats().messaging
-    expect(handled + unhandled).toBeLessThanOrEqual(sent)
-    expect(handled + unhandled + sender.stats().messaging.lost).toBeGreaterThanOrEqual(sent)
+    // The backlog takes 4.5 s, in which the sender queues four times as much. Then send() returns false.
+    expect(await leave()).toBeLessThan(5 * 4500 + 2000)
+    expect([handled, cluster.stats().messaging.unhandled, sender.stats().messaging.lost]).toEqual([sent, 0, 0])
   })
 
   it('sends a backlog of broadcasts, and rejects those for which the time is too short', async () => {

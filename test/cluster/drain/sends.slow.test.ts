@@ -111,9 +111,14 @@ describe.each(SMALL_SETUPS)('A leaver (thread: $thread)', (setup) => {
     expectAllDone()
   })
 
-  it('leaves no refusal behind for its successor', async () => {
-    const { sim, names, caller, stop } = await startJobs(setup, 0)
-    await stop()
+  it.each([1, 2500])('leaves its successor no refusal that takes %i ms to arrive', async (latencyMs) => {
+    const { sim, names, caller, worker, occupy } = await startJobs(setup, 0)
+    // The reply keeps the connection open after the leave, which gossip brings sooner.
+    await occupy(names[1], 500)
+    sim.at(sim.now + 200, () => sim.link(names[1], names[0], { latencyMs }))
+    await sim.settle(worker.leave({ timeoutMs: 1500 }))
+    await sim.run(4000)
+    sim.link(names[1], names[0], { latencyMs: 1 })
     sim.restart(names[1])
     await sim.runUntil(() => caller.member(names[1]) !== undefined)
     expect(caller.send(names[1], 'job')).toBe(true)
