@@ -78,7 +78,7 @@ async function post(pod, id) {
   }
 }
 
-const podsOf = (cluster) => cluster.peers().filter(({ name }) => name !== 'old' && name !== 'dispatcher')
+const podsOf = (cluster) => cluster.peers().filter(({ name }) => name !== 'old' && !name.endsWith('dispatcher'))
 
 class Rollout {
   /** Every process, oldest first. */
@@ -91,15 +91,15 @@ class Rollout {
   charges = []
   /** The orders that the old member has got. */
   heard = new Set()
-  /** The rows of `work` that accepted messages must end in. */
+  /** The accepted messages, as in the rows of `work`, without the process's name. */
   owed = []
   /** How many jobs `send()` has accepted for a member that was leaving. */
   lateJobs = 0
   #open: Promise<void>[] = []
 
-  constructor(old, dispatcher, databaseUrl) {
+  constructor(old, dispatchers, databaseUrl) {
     this.old = old
-    this.dispatcher = dispatcher
+    this.dispatchers = dispatchers
     this.env = { HOST, UDP_PORT: '0', DATABASE_URL: databaseUrl, ROLLCALL_KEY: ORDINARY_KEY }
     old.topic('orders').subscribe((id) => this.heard.add(id))
   }
@@ -113,7 +113,7 @@ class Rollout {
     onTestFinished(() => kill(child))
     createInterface(child.stdout).on('line', (line) => pod.begun.push(`${name} ${line}`))
     this.pods.push(pod)
-    await this.old.waitFor(this.serving.length + 3, { timeoutMs: 30_000 })
+    await this.old.waitFor(this.serving.length + 4, { timeoutMs: 30_000 })
     await expect.poll(() => post(pod, `first-${name}`), { timeout: 30_000 }).toBe(201)
     this.serving.push(pod)
   }
@@ -121,8 +121,8 @@ class Rollout {
   /** Its subscriber, which has no `concurrency`, is then 15 s behind. */
   async putBehind({ name }) {
     for (let id = 0; id < BACKLOG_ROWS; id++) {
-      await this.old.topic(`rows of ${name}`).publish(id)
-      this.owed.push(`${name} row ${id}`)
+      await this.dispatchers.old.topic(`rows of ${name}`).publish(`${name}-${id}`)
+      this.owed.push(`row ${name}-${id}`)
     }
   }
 
@@ -150,14 +150,14 @@ class Rollout {
     if (status !== undefined) this.requests.push({ id: `order-${number}`, status, isLate: pod.isStopping === true })
   }
 
-  /** The old member keeps to the advice of its release, and skips members that are leaving. */
+  /** The old dispatcher keeps to the advice of its release, and skips members that are leaving. */
   #dispatch(number) {
-    for (const sender of [this.dispatcher, this.old]) {
-      const pods = podsOf(sender).filter(({ leaving }) => !leaving || sender === this.dispatcher)
+    for (const sender of Object.values(this.dispatchers)) {
+      const pods = podsOf(sender).filter(({ leaving }) => !leaving || sender === this.dispatchers.current)
       const { name, leaving } = pods[number % pods.length]
       const job = `${sender.self.name}-${number}`
       if (!sender.send(name, job)) continue
-      this.owed.push(`${name} job ${job}`)
+      this.owed.push(`job ${job}`)
       if (leaving) this.lateJobs++
     }
   }
@@ -175,8 +175,10 @@ async function deploy(databaseUrl, database, hasBacklog) {
   const reasons = []
   await old.on('leave', (_, reason) => reasons.push(reason)).start()
   await using dispatcher = new Cluster({ ...options, name: 'dispatcher', seeds: [old.self.address] })
-  await dispatcher.start()
-  const rollout = new Rollout(old, dispatcher, databaseUrl)
+  // A member of its own, since a slow call is shed if it follows one-way messages of its caller.
+  await using oldDispatcher = new old.constructor({ ...options, name: 'old-dispatcher', seeds: [old.self.address] })
+  await Promise.all([dispatcher.start(), oldDispatcher.start()])
+  const rollout = new Rollout(old, { current: dispatcher, old: oldDispatcher }, databaseUrl)
   for (let count = 0; count < SIZE; count++) await rollout.add()
   const endLoad = rollout.startLoad()
   await sleep(1000)
@@ -205,7 +207,8 @@ async function deploy(databaseUrl, database, hasBacklog) {
   expect(requests.filter(({ id, status }) => status !== 201 || !saved.has(id) || !heard.has(id))).toEqual([])
   expect(charges.filter((outcome) => outcome !== 'ok')).toEqual([])
   expect(begun.filter((line) => !done.has(line))).toEqual([])
-  expect(owed.filter((line) => !done.has(line))).toEqual([])
+  const doneAnywhere = new Set(done.values().map((line) => line.slice(line.indexOf(' ') + 1)))
+  expect(owed.filter((line) => !doneAnywhere.has(line))).toEqual([])
   expect(reasons).toEqual(pods.map(() => 'left'))
   expect(Math.min(late, lateJobs, countOf('order'), countOf('charge'), countOf('leave'))).toBeGreaterThanOrEqual(
     REPLACEMENTS,
