@@ -7,7 +7,7 @@
  */
 import { KINDS } from '../../src/layers/index.ts'
 import type { MessageKind } from '../../src/protocol/types.ts'
-import { kindAt } from '../../src/wire/header.ts'
+import { isSlice, kindAt } from '../../src/wire/header.ts'
 import { SEALED_HEADER_BYTES } from '../../src/wire/limits.ts'
 import { SimulationError } from '../kernel/errors.ts'
 
@@ -76,8 +76,9 @@ for (const kind of KINDS.names) KIND_BY_NUMBER[KINDS.numberOf(kind)] = kind as M
 
 /**
  * The kind of message that a datagram's header states; the header is never sealed. Undefined for a datagram that does not begin with
- * the library's magic, 0xc152, such as the message of a service.
+ * the library's magic, 0xc152, such as the message of a service. A slice is a part of a `stream` datagram.
  */
 export function packetKind(bytes: Uint8Array): MessageKind | undefined {
+  if (isSlice(bytes)) return 'stream'
   return bytes.length >= SEALED_HEADER_BYTES && bytes[0] === 0xc1 && bytes[1] === 0x52 ? KIND_BY_NUMBER[kindAt(bytes)] : undefined
 }

@@ -35,9 +35,9 @@ export class PacketWriter {
     return this.#parts.codec.roomFor(this.#parts.memberRules.self, message) > 0 && this.weigh(message) <= bytes
   }
 
-  /** Sends a message alone: for strangers, to whom only few bytes may be sent (A1). */
-  bare(to: Address, message: Message): void {
-    this.#parts.outbox.send(to, { sender: this.#parts.memberRules.self, message, updates: NO_UPDATES })
+  /** Sends a message alone: for strangers, to whom only few bytes may be sent (A1). With a token, a large one leaves as slices. */
+  bare(to: Address, message: Message, sliceToken?: Uint8Array): void {
+    this.#parts.outbox.send(to, { sender: this.#parts.memberRules.self, message, updates: NO_UPDATES }, sliceToken)
   }
 
   /**

@@ -14,11 +14,12 @@ import type { Engine } from '../protocol/engine.ts'
 import type { JoinRefusal } from '../protocol/layer.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { mayCopy } from '../protocol/packet-writer.ts'
-import type { Address, Instant, Packet, Sequence } from '../protocol/types.ts'
+import type { Address, Instant, Message, Packet, Sequence } from '../protocol/types.ts'
 import { inStartContext, type Surroundings, type Timer, type Transport } from '../surroundings.ts'
 import type { WireCodec } from '../wire/codec.ts'
-import type { DropReason } from '../wire/header.ts'
+import { type DropReason, isSlice } from '../wire/header.ts'
 import { DATAGRAM_LIMIT } from '../wire/limits.ts'
+import { allocateToCut, type Joiner, Slicer } from '../wire/slices.ts'
 import type { AllowList } from './allow-list.ts'
 import { joinerOf, Strays } from './strays.ts'
 import type { Dropped, TrafficCounters } from './traffic.ts'
@@ -38,9 +39,13 @@ const DRAINING_TICK_MS = 1
 /** A turn that has taken this long was interrupted, as by SIGSTOP or garbage collection. */
 const INTERRUPTED_MS = 100
 
+/** What the transport is told of each slice but the last, which stands for the message. */
+const UNFINISHED = { kind: 'stream' } as Message
+
 export interface DriverParts {
   readonly engine: Engine
   readonly codec: WireCodec
+  readonly joiner: Joiner
   readonly transport: Transport
   readonly surroundings: Surroundings
   readonly counters: TrafficCounters
@@ -65,6 +70,7 @@ export class Driver {
   readonly #counters: TrafficCounters
   readonly #allow: AllowList | undefined
   readonly #strays: Strays
+  readonly #slicer = new Slicer()
   /** Inputs that wait for a handler to return. Bound: what handlers call within one event. */
   readonly #inputs: Input[] = []
   /** Events in order; those before `#told` are told already. Bound: what one input causes, and what handlers add meanwhile. */
@@ -127,14 +133,24 @@ export class Driver {
       if (!isOfAnotherCluster) this.#parts.excluded?.(from)
       return this.#noteRefusal(from, bytes, 'not-allowed')
     }
+    if (!isSlice(bytes)) return this.#receive(from, bytes, bytes.length)
+    const joined = this.#parts.joiner.add(bytes, this.#now())
+    if (joined === 'held') this.#counters.countAccepted('stream', bytes.length)
+    else if (joined === 'dropped') this.#drop('slice', bytes.length, false)
+    else this.#receive(from, joined, bytes.length)
+  }
+
+  /** `countedBytes` is the size of the datagram, or of its last slice: the others have been counted. */
+  #receive(from: Address, bytes: Uint8Array, countedBytes: number): void {
     const decoded = this.#codec.decode(bytes)
     if (!decoded.ok) {
       const isStray = isForeign(decoded.reason) && this.#strays.isStray(bytes, this.#now())
-      this.#drop(decoded.reason, bytes.length, isStray)
-      if (isForeign(decoded.reason)) this.#noteRefusal(from, bytes, decoded.reason === 'cluster' ? 'wrong-cluster' : 'wrong-key')
+      this.#drop(decoded.reason, countedBytes, isStray)
+      if (isForeign(decoded.reason))
+        this.#noteRefusal(from, bytes, decoded.reason === 'cluster' ? 'wrong-cluster' : 'wrong-key')
       return this.#parts.dropped(decoded.reason, from, isStray)
     }
-    this.#counters.countAccepted(decoded.packet.message.kind, bytes.length)
+    this.#counters.countAccepted(decoded.packet.message.kind, countedBytes)
     const size = this.#codec.creditedBytes(bytes)
     this.input((engine, now) => {
       // Nothing is known of the path onwards, so large datagrams are not relayed.
@@ -156,7 +172,11 @@ export class Driver {
    */
   checkPort(to: Address, refused: () => void): void {
     if (this.#stopped || this.#transport.waits?.(this.#passable) === true) return
-    const bytes = this.#codec.encode({ sender: this.#engine.self, message: { kind: 'nack', sequence: 0 as Sequence }, updates: [] })
+    const bytes = this.#codec.encode({
+      sender: this.#engine.self,
+      message: { kind: 'nack', sequence: 0 as Sequence },
+      updates: [],
+    })
     this.#counters.countSent('nack', bytes.length)
     this.#transport.sendConnected(to, bytes, () => this.input(refused))
   }
@@ -231,12 +251,26 @@ export class Driver {
 
   #send(): void {
     if (this.#transport.waits?.(this.#passable) === true) return
-    for (const { to, packet, connectedPing, freshWaitMs } of this.#engine.takeTransmits()) {
-      const bytes = this.#codec.encode(packet)
+    for (const { to, packet, connectedPing, freshWaitMs, sliceToken } of this.#engine.takeTransmits()) {
+      const bytes = this.#codec.encode(packet, sliceToken && allocateToCut)
+      if (sliceToken !== undefined && bytes.length > DATAGRAM_LIMIT) {
+        this.#sendSlices(to, this.#slicer.cut(bytes, sliceToken), packet.message)
+        continue
+      }
       this.#counters.countSent(packet.message.kind, bytes.length)
       if (freshWaitMs !== undefined) this.#transport.sendFresh(to, bytes, freshWaitMs)
-      else if (connectedPing === undefined) this.#transport.send(to, bytes, packet.message, mayCopy(packet) ? () => this.#codec.encode(packet) : undefined)
-      else this.#transport.sendConnected(to, bytes, () => this.input((engine, now) => engine.refused(connectedPing, now)))
+      else if (connectedPing === undefined)
+        this.#transport.send(to, bytes, packet.message, mayCopy(packet) ? () => this.#codec.encode(packet) : undefined)
+      else
+        this.#transport.sendConnected(to, bytes, () => this.input((engine, now) => engine.refused(connectedPing, now)))
+    }
+  }
+
+  #sendSlices(to: Address, slices: readonly Uint8Array[], message: Message): void {
+    const last = slices.at(-1)
+    for (const slice of slices) {
+      this.#counters.countSent(message.kind, slice.length)
+      this.#transport.send(to, slice, slice === last ? message : UNFINISHED)
     }
   }
 
@@ -263,6 +297,7 @@ export class Driver {
     this.#timerAt = Infinity
     const due = this.#now()
     this.#codec.forgetOld(due)
+    this.#parts.joiner.forgetOld(due)
     if (this.#codec.needsRenewal(this.#engine.self)) this.input((engine, now) => engine.renewInstance(now))
     if (!this.#draining && this.#engine.hasVerdictsDue(due)) {
       this.#draining = true

@@ -7,7 +7,11 @@ import { DATAGRAM_LIMIT, IP_HEADERS_BYTES, LARGE_DATAGRAM_LIMIT } from '../wire/
 
 type Machine = Pick<Surroundings, 'owns' | 'loopbackMtu' | 'interfaceMtu'>
 
-export function pathLimits(mtu: number | undefined, { receiveBufferBytes }: Transport, machine: Machine): PathLimits {
+export function pathLimits(
+  mtu: number | undefined,
+  { receiveBufferBytes }: Transport,
+  machine: Machine,
+): Omit<PathLimits, 'slices'> {
   // Members behind one NAT share an address too, but it is not their machine's.
   const isLocal = (own: string, peer: string): boolean => isLoopback(peer) || (peer === own && machine.owns(peer))
   return {

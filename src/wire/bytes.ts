@@ -4,6 +4,9 @@
  */
 import { ID_BYTES } from './limits.ts'
 
+/** Gives so many bytes, with any contents. */
+export type Allocate = (length: number) => Uint8Array
+
 export function uint16At(bytes: Uint8Array, at: number): number {
   return ((bytes[at] as number) << 8) | (bytes[at + 1] as number)
 }

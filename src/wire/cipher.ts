@@ -1,9 +1,16 @@
 /** The encryption of datagrams: the subkeys that a key yields, AES-256-GCM with such a subkey, and its nonces. */
 import { createCipheriv, createDecipheriv, createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto'
 import type { Random } from '../protocol/tools/random.ts'
-import { putUint32, putUint40 } from './bytes.ts'
+import { type Allocate, putUint32, putUint40 } from './bytes.ts'
 import { markSealed } from './header.ts'
-import { HEADER_BYTES, SEAL_BYTES, SEAL_NONCE_BYTES, SEAL_TAG_BYTES, SEALED_HEADER_BYTES } from './limits.ts'
+import {
+  DATAGRAM_LIMIT,
+  HEADER_BYTES,
+  SEAL_BYTES,
+  SEAL_NONCE_BYTES,
+  SEAL_TAG_BYTES,
+  SEALED_HEADER_BYTES,
+} from './limits.ts'
 
 /** What a sub-key is for. None is a prefix of another, as each ends with a zero byte. */
 const LABELS = {
@@ -86,8 +93,13 @@ export const SEALED_LONGER_BYTES: number = SEAL_BYTES - (HEADER_BYTES - SEALED_H
  *
  * `nonce` must never have been used with `subKey` for anything else.
  */
-export function seal(subKey: Uint8Array, nonce: Uint8Array, plain: Uint8Array): Uint8Array {
-  const sealed = Buffer.allocUnsafe(plain.length + SEALED_LONGER_BYTES) // every byte is written below
+export function seal(
+  subKey: Uint8Array,
+  nonce: Uint8Array,
+  plain: Uint8Array,
+  allocate: Allocate = Buffer.allocUnsafe,
+): Uint8Array {
+  const sealed = allocate(plain.length + SEALED_LONGER_BYTES) // every byte is written below
   loadPrefix(plain, SEALED_HEADER_BYTES)
   markSealed(prefixHeader)
   prefixNonce.set(nonce)
@@ -138,7 +150,7 @@ const RANDOM_BYTES = 8
  * src/docs/internals/security.md has the calculation.
  */
 export class Nonces {
-  /** Of the next datagram. */
+  /** Of the next datagram. A large one advances it by as many as its bytes would fill, so that it bounds what a sub-key encrypts. */
   counter = 0
   readonly #random: Random
   readonly #drawn = new Uint8Array(RANDOM_BYTES)
@@ -150,7 +162,8 @@ export class Nonces {
   /** `key` belongs to the sending instance, and is used for nothing else. Without it the hash would reveal the plaintext. */
   next(key: Uint8Array, plain: Uint8Array): Uint8Array {
     const nonce = new Uint8Array(SEAL_NONCE_BYTES)
-    putUint40(nonce, 0, this.counter++)
+    putUint40(nonce, 0, this.counter)
+    this.counter += Math.ceil(plain.length / DATAGRAM_LIMIT)
     putUint32(this.#drawn, 0, this.#random.uint32())
     putUint32(this.#drawn, 4, this.#random.uint32())
     // A string is cheaper than a Buffer, whose memory lies outside the heap.

@@ -24,6 +24,8 @@ import { HEADER_BYTES, ID_BYTES } from './limits.ts'
 
 /** The byte that no msgpack value begins with, and an R: neither text nor a bare msgpack value looks like this. */
 const MAGIC = 0xc152
+/** An S in place of the R (slices.ts). A release without slices drops them as foreign traffic, without a warning. */
+export const SLICE_MAGIC = 0xc153
 const VERSION_MAJOR = 1
 const VERSION_MINOR = 0
 /** Unknown flags are zero when written and ignored when read. */
@@ -67,10 +69,15 @@ export function headerFault(bytes: Uint8Array, length: number, tag: number): Dro
 
 /** Why they are no datagram for any cluster. */
 export function formatFault(bytes: Uint8Array, length: number): DropReason | undefined {
+  if (length > 1 && isSlice(bytes)) return 'slice'
   if (length < HEADER_BYTES) return 'short'
   if (uint16At(bytes, 0) !== MAGIC) return 'magic'
   if (bytes[MAJOR_AT] !== VERSION_MAJOR) return 'version'
   return undefined
+}
+
+export function isSlice(bytes: Uint8Array): boolean {
+  return uint16At(bytes, 0) === SLICE_MAGIC
 }
 
 export function isSealed(bytes: Uint8Array): boolean {
@@ -107,6 +114,8 @@ export function senderAt(bytes: Uint8Array, name: string): Life {
  * exception.
  */
 export const DROP_REASONS = [
+  /** A slice of a larger datagram that is malformed, a duplicate, or without a token that this member has issued. */
+  'slice',
   /** Longer than any member writes; not looked at further. */
   'oversize',
   /** Shorter than a header. */

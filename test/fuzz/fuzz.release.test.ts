@@ -13,6 +13,7 @@ describe('Datagrams of somebody who listens and knows the format', () => {
     expect(tally.joins).toBeGreaterThan(2000)
     expect(tally.messages).toBeGreaterThan(100)
     expect(tally.topicMessages).toBeGreaterThan(100)
+    expect(tally.slicedMessages).toBeGreaterThan(20)
   })
 })
 

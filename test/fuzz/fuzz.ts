@@ -9,14 +9,15 @@ import { KINDS } from '../../src/layers/index.ts'
 import type { Address, Instance, Life, Message } from '../../src/protocol/types.ts'
 import type { BindOptions, Transport, TransportHandlers } from '../../src/surroundings.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
-import { clusterTag } from '../../src/wire/header.ts'
+import { clusterTag, isSlice } from '../../src/wire/header.ts'
 import { RingKey } from '../../src/wire/cipher.ts'
 import { KeyRing } from '../../src/wire/key-ring.ts'
-import { HEADER_BYTES } from '../../src/wire/limits.ts'
+import { DATAGRAM_LIMIT, HEADER_BYTES } from '../../src/wire/limits.ts'
 import type { Meter } from '../programs/bench/meter.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { seeded } from '../protocol/support.ts'
 import { Datagrams, Dice, Heard, Ring } from './datagrams.ts'
+import { ForgedSlices } from './slices.ts'
 import { ForgedStreams } from './streams.ts'
 
 /** Datagrams in a round: members and what they hold are new in the next. */
@@ -39,6 +40,8 @@ export interface Tally {
   /** Handler calls that forged streams caused. */
   messages: number
   topicMessages: number
+  /** Those of both kinds that came in slices. */
+  slicedMessages: number
 }
 
 const KEY = new Uint8Array(32).fill(7)
@@ -84,6 +87,7 @@ class Round {
   readonly #arena: Arena
   readonly #datagrams: Datagrams
   readonly #streams: ForgedStreams
+  readonly #slices: ForgedSlices
   /** The rest of a forged stream. */
   readonly #segments: Answer[] = []
   #isForging = false
@@ -118,6 +122,7 @@ class Round {
     this.#arena.overheard = (host, to, bytes) => this.#overhear(host, to, bytes)
     this.#datagrams = new Datagrams(this.#dice, this.#heard, clusterTag('test'))
     this.#streams = new ForgedStreams(this.#dice)
+    this.#slices = new ForgedSlices(this.#dice)
     // In every fourth round the attacker has the members' key.
     const newRing = () => seed % 4 === 3 ? new KeyRing({ cluster: 'test', keys: [new RingKey(KEY)], sealing: 'require', random: seeded(seed) }) : undefined
     this.#ring = newRing()
@@ -147,7 +152,9 @@ class Round {
     this.#to = segment?.to ?? dice.of(MEMBERS)
     this.#from = segment?.from ?? dice.of(this.#heard.addresses.values)
     this.#isForging = segment !== undefined
+    const handled = this.#tally.messages + this.#tally.topicMessages
     const took = this.repeat()
+    if (isSlice(this.bytes)) this.#tally.slicedMessages += this.#tally.messages + this.#tally.topicMessages - handled
     this.#isForging = false
     this.seconds = took < SHORT_SECONDS ? took : Math.min(took, this.#meter.cpuSeconds() - this.#cpuSeconds)
     for (const { to, from, bytes } of this.#answers.splice(0)) this.#deliver(to, from, bytes)
@@ -185,13 +192,14 @@ class Round {
     this.#check()
   }
 
-  /** Provides frames to mutate, and open streams and requests for forged ones to hit. */
+  /** Provides frames to mutate, tokens for slices, and open streams and requests for forged ones to hit. */
   #exchangeMessages(): void {
     const data = { input: this.input, list: ['text', 0.5, null, Uint8Array.of(1)] }
     for (const [name, cluster] of this.#members) {
       if (cluster.state !== 'running' || name === OBSERVER) continue
       cluster.send(this.#dice.of(MEMBERS.filter((other) => other !== cluster.self.name)), data)
       void cluster.ask(this.#dice.of(MEMBERS), data).catch(() => {})
+      void cluster.ask(this.#dice.of(MEMBERS), new Uint8Array(3000)).catch(() => {})
       for (const method of ['echo', 'hang', 'missing']) void cluster.method(method).call(this.#dice.of(MEMBERS), data, { timeoutMs: 50 }).catch(() => {})
       void cluster.topic('fuzz').publish({ ...data, date: new Date(0) }).catch(() => {})
       cluster.topic('brief').subscribe(() => {})()
@@ -202,10 +210,11 @@ class Round {
     const [to, cluster] = this.#dice.of([...this.#members])
     if (cluster.peers().length === 0) return
     const { name, instance, incarnation, host, port } = this.#dice.of(cluster.peers())
-    for (const segment of this.#streams.next()) {
+    for (const segment of this.#dice.once(4) ? [this.#streams.nextRun()] : this.#streams.next()) {
       const message: Message = { kind: 'stream', targetInstance: cluster.self.instance as Instance, segment, ack: undefined }
       const bytes = this.#codec.encode({ sender: { name, instance, incarnation } as Life, message, updates: [] })
-      this.#segments.push({ to, from: { host, port }, bytes })
+      const datagrams = bytes.length > DATAGRAM_LIMIT && !this.#dice.once(5) ? this.#slices.cut(to, bytes) : [bytes]
+      for (const datagram of datagrams) this.#segments.push({ to, from: { host, port }, bytes: datagram })
     }
   }
 
@@ -255,6 +264,7 @@ class Round {
   /** Every third datagram that members send, as reading them takes longer than all else here. */
   #overhear(host: string, to: Address, bytes: Uint8Array): void {
     if (!this.#dice.once(3)) return
+    if (isSlice(bytes)) return this.#recorded.add(new Uint8Array(bytes))
     const decoded = this.#wiretap.decode(bytes)
     // A relay sends the very bytes that the wiretap may have read already.
     if (!decoded.ok && decoded.reason === 'replayed' && /^(?:stream|lease-)/.test(packetKind(bytes) ?? '')) return
@@ -264,6 +274,7 @@ class Round {
     this.#recorded.add(new Uint8Array(bytes))
     const { message } = packet
     if (message.kind === 'stream' && message.segment !== undefined) this.#streams.learn(message.segment)
+    if (message.kind === 'stream' && message.ack?.slices !== undefined) this.#slices.learn(host, message.ack.slices.token)
     if (message.kind !== 'ping' || MEMBERS.includes(message.target)) return
     const life: Life = { name: message.target, instance: message.targetInstance, incarnation: packet.sender.incarnation }
     const ack: Message = { kind: 'ack', sequence: message.sequence, relayed: undefined, digest: message.digest }
@@ -349,7 +360,7 @@ export interface FuzzOptions {
 
 /** Stops at the first datagram that does harm. */
 export async function fuzz({ inputs, seed, meter, tell }: FuzzOptions): Promise<{ readonly tally: Tally; readonly finding: Finding | undefined }> {
-  const tally: Tally = { inputs: 0, accepted: 0, joins: 0, messages: 0, topicMessages: 0 }
+  const tally: Tally = { inputs: 0, accepted: 0, joins: 0, messages: 0, topicMessages: 0, slicedMessages: 0 }
   for (let round = 0; round * ROUND < inputs; round++) {
     const finding = await fuzzRound(seed + round, Math.min(ROUND, inputs - round * ROUND), tally, meter)
     if (finding !== undefined) return { tally, finding }

@@ -43,6 +43,17 @@ export class ForgedStreams {
     return segments
   }
 
+  /** The first run of such a stream. It takes two or three slices, so that it crowds out few other datagrams. */
+  nextRun(): Segment {
+    const segmenter = new Segmenter(1000)
+    for (let left = this.#dice.below(8); left >= 0; left--) segmenter.push(this.#frame())
+    segmenter.push({ channel: CHANNELS.messaging, data: new Uint8Array(1200 + this.#dice.below(2000)) })
+    const { payload } = segmenter.cut()
+    const more: Uint8Array[] = []
+    while (!segmenter.isEmpty) more.push(segmenter.cut().payload)
+    return { stream: (this.#stream += 1000), sequence: 0, packet: 1, urgent: true, payload, more }
+  }
+
   #frame(): ChannelMessage {
     const dice = this.#dice
     if (this.#corpus.size === 0 || dice.once(5)) {

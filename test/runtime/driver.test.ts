@@ -3,6 +3,7 @@ import { KINDS } from '../../src/layers/index.ts'
 import { AllowList } from '../../src/runtime/allow-list.ts'
 import { Driver } from '../../src/runtime/driver.ts'
 import { TrafficCounters } from '../../src/runtime/traffic.ts'
+import { Joiner } from '../../src/wire/slices.ts'
 import type { Engine } from '../../src/protocol/engine.ts'
 import type { EngineEvent, Transmit } from '../../src/protocol/outbox.ts'
 import type { Address, Instant, Packet, Sequence } from '../../src/protocol/types.ts'
@@ -99,7 +100,7 @@ function rig({ unref = false, allow = undefined as AllowList | undefined } = {})
   const counters = new TrafficCounters(KINDS.names)
   const handlers = new Map<string, () => void>()
   const driver = new Driver({
-    engine: engine as unknown as Engine, codec: CODEC, transport, surroundings, counters, allow, unref,
+    engine: engine as unknown as Engine, codec: CODEC, joiner: new Joiner({ uint32: () => 1 }), transport, surroundings, counters, allow, unref,
     dropped: (reason, from) => log.push(`dropped for its ${reason} from ${from.port}`),
     tell: (event) => {
       const name = event.type === 'join' ? event.claim.name : event.type

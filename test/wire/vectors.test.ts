@@ -136,7 +136,7 @@ describe('The bytes that are written down', () => {
   it('leave out no kind of message, no state of a claim and no reason', () => {
     expect(new Set(vectors.packets.map(({ packet }) => packet.message.kind))).toEqual(new Set(Object.keys(messagesByKind)))
     expect(new Set(vectors.updates.map(({ update }) => update.claim.state))).toEqual(new Set(['alive', 'suspect', 'failed', 'left']))
-    // Whether a datagram is `replayed` depends on those before it.
-    expect(new Set([...vectors.dropped, ...seals.dropped].map(({ reason }) => reason))).toEqual(new Set(DROP_REASONS.filter((reason) => reason !== 'replayed')))
+    // Whether a datagram is `replayed` depends on those before it, and slices have vectors of their own.
+    expect(new Set([...vectors.dropped, ...seals.dropped].map(({ reason }) => reason))).toEqual(new Set(DROP_REASONS.filter((reason) => reason !== 'replayed' && reason !== 'slice')))
   })
 })

@@ -53,8 +53,11 @@ export class Segmenter<Message extends ChannelMessage> {
   /** The message of which a part has been cut, and how much. */
   #current: Message | undefined
   #offset = 0
+  #hasLong = false
   #slab: ArrayBuffer | undefined
   #slabOffset = 0
+  /** Full slabs whose payloads have all been acknowledged. Bound: the sender's window, and only during a backlog. */
+  readonly #spareSlabs: ArrayBuffer[] = []
 
   constructor(capacity: number) {
     this.#capacity = capacity
@@ -65,12 +68,23 @@ export class Segmenter<Message extends ChannelMessage> {
     return this.#bytes === 0
   }
 
+  /** Whether the next payload takes all that is queued. */
+  get isAtEnd(): boolean {
+    return this.#bytes <= this.#capacity
+  }
+
+  /** Whether a message that fills a segment has been queued since the queue was last empty. */
+  get hasLong(): boolean {
+    return this.#hasLong
+  }
+
   /** Whether more messages could share a datagram with what is queued, without delaying the end of a long one. */
   isWorthHolding(segments: number): boolean {
     return Math.max(this.#bytes, this.#offset) < segments * this.#capacity
   }
 
   push(message: Message): void {
+    this.#hasLong = (this.#hasLong && !this.isEmpty) || message.data.length >= this.#capacity
     this.#queue.push(message)
   }
 
@@ -101,6 +115,14 @@ export class Segmenter<Message extends ChannelMessage> {
     return { payload: at === payload.length ? payload : payload.subarray(0, at), completes }
   }
 
+  /** This payload and all before it are no longer needed, and may be overwritten. */
+  release(payload: Uint8Array): void {
+    const isLastOfSlab =
+      payload.length === this.#capacity && payload.byteOffset === (PAYLOADS_PER_SLAB - 1) * this.#capacity
+    if (this.isAtEnd) this.#spareSlabs.length = 0
+    else if (isLastOfSlab) this.#spareSlabs.push(payload.buffer as ArrayBuffer)
+  }
+
   /** Removes and returns the matching messages of which nothing has been cut yet. */
   discard(matches: (message: Message) => boolean): readonly Message[] {
     return this.#queue.discard(matches)
@@ -127,7 +149,9 @@ export class Segmenter<Message extends ChannelMessage> {
       return new Uint8Array(this.#bytes)
     }
     if (this.#slab === undefined || this.#slabOffset === this.#slab.byteLength) {
-      this.#slab = new ArrayBuffer(capacity * Math.min(PAYLOADS_PER_SLAB, Math.floor(this.#bytes / capacity)))
+      this.#slab =
+        this.#spareSlabs.pop() ??
+        new ArrayBuffer(capacity * Math.min(PAYLOADS_PER_SLAB, Math.floor(this.#bytes / capacity)))
       this.#slabOffset = 0
     }
     const payload = new Uint8Array(this.#slab, this.#slabOffset, capacity)

@@ -42,6 +42,10 @@ export class LossDetection {
     this.#lastLossAt = now
   }
 
+  isLossy(at: Instant): boolean {
+    return at - this.#lastLossAt < LOSSY_MS
+  }
+
   /** The path reorders packets. From now on only time declares a loss, and later than before. */
   onSpuriousLoss(): void {
     this.#packetThreshold = Infinity
@@ -62,7 +66,7 @@ export class LossDetection {
    * sends each peer only six ICMP errors at once, and the failure detector needs them to find a crash quickly.
    */
   probeAt(lastSentAt: Instant, unansweredProbes: number): Instant {
-    const isLossy = lastSentAt - this.#lastLossAt < LOSSY_MS
+    const isLossy = this.isLossy(lastSentAt)
     let timeoutMs = this.probeTimeoutMs
     const limitMs = Math.min(
       MAX_PROBE_TIMEOUT_MS,

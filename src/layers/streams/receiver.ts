@@ -2,7 +2,7 @@
 import type { Instant } from '../../protocol/types.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { type ChannelMessage, Reassembler } from './chunks.ts'
-import { type Ack, isNewer, type Segment, successor } from './codec.ts'
+import { type Ack, isNewer, type Segment, type SliceOffer, successor } from './codec.ts'
 import type { Credit } from './grant.ts'
 import { LAST_BURST_LIMIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 
@@ -67,7 +67,7 @@ export class Receiver {
   }
 
   /** `socketMs` is how long datagrams may wait before they are read. The sender must not take that for its own queue. */
-  takeAck({ credit, creditBytes, leaveCredit }: Credit, now: Instant, socketMs: number = 0): Ack {
+  takeAck({ credit, creditBytes, leaveCredit }: Credit, now: Instant, socketMs: number = 0, slices?: SliceOffer): Ack {
     this.#ackAt = NEVER
     this.#lastAckAt = now
     const heldMs = Math.min(MAX_ACK_DELAY_MS, now - this.#largestPacketAt)
@@ -82,6 +82,7 @@ export class Receiver {
       credit,
       creditBytes,
       leaveCredit,
+      slices,
     }
   }
 

@@ -11,6 +11,7 @@ import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS }
 import { LossDetection } from './loss-detection.ts'
 import type { DelaySample, Flight } from './path.ts'
 import { RunLength } from './run-length.ts'
+import { SlicedRuns } from './sliced-runs.ts'
 
 /** With this many datagrams in flight, one that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT
@@ -36,18 +37,21 @@ interface Outstanding<Message> {
   state: 'unsent' | 'in-flight' | 'acknowledged'
   wasDeclaredLost: boolean
   /** Of the first transmission, which directly follows the cut. */
-  readonly firstPacket: number
+  firstPacket: number
   readonly firstSentAt: Instant
   /** Of the latest transmission. */
   packet: number
   sentAt: Instant
-  /** How many segments its datagram had, if it was the first of them, and otherwise 0. The first stands for the datagram. */
+  /** How many segments its packet had, if it was the first of them, and otherwise 0. The first stands for the packet. */
   run: number
+  /** Whether it counts as a datagram: all do, except the further segments of a large one. */
+  isDatagram: boolean
 }
 
 export class Sender<Message extends ChannelMessage> {
   readonly backoff: Backoff
   readonly runLength: RunLength = new RunLength()
+  readonly slicedRuns: SlicedRuns = new SlicedRuns()
   readonly #baseCredit: () => number
   readonly #stream: number
   readonly #segmenter: Segmenter<Message>
@@ -102,6 +106,11 @@ export class Sender<Message extends ChannelMessage> {
   /** All that is neither acknowledged nor declared lost. */
   get flight(): Flight {
     return { segments: this.#count['in-flight'], bytes: this.#bytesInFlight }
+  }
+
+  /** The most segments in the next packet. */
+  get runSegments(): number {
+    return this.#isSliced ? this.slicedRuns.segments(this.#window) : this.runLength.segments
   }
 
   /** When the segment that all others wait behind first left; infinitely long ago if there is none. */
@@ -233,6 +242,7 @@ export class Sender<Message extends ChannelMessage> {
     if (ack.packet > this.#lastPacket || ack.next > this.#nextSequence || (isFresh && ack.next < oldest)) return 'reset'
     this.#largestAcknowledged = ack.packet
     this.#setCredit(ack.credit, Math.floor((ack.creditBytes ?? 0) / DATAGRAM_LIMIT), ack.leaveCredit)
+    if (ack.slices !== undefined) this.slicedRuns.offer = ack.slices
     if (isFresh && ack.packet === this.#baseProbe?.packet) this.#sampleDelay(this.#baseProbe.sentAt, ack, now)
     const [inFlight, { acknowledged }] = [this.#datagramsInFlight, this.#count]
     for (const segment of this.#outstanding) {
@@ -250,7 +260,8 @@ export class Sender<Message extends ChannelMessage> {
     }
     if (ack.next > oldest || (isFresh && (this.#credit === 0 || this.#outstanding.length === 0))) this.#endStall()
     const delivered: Message[] = []
-    for (const { completes } of this.#outstanding.splice(0, ack.next - oldest)) {
+    for (const { payload, completes } of this.#outstanding.splice(0, ack.next - oldest)) {
+      this.#segmenter.release(payload)
       this.#count.acknowledged--
       delivered.push(...completes)
     }
@@ -267,6 +278,10 @@ export class Sender<Message extends ChannelMessage> {
   /** In datagrams. */
   get #window(): number {
     return Math.min(this.#congestion.window, this.#credit)
+  }
+
+  get #isSliced(): boolean {
+    return this.slicedRuns.token !== undefined
   }
 
   get #canCut(): boolean {
@@ -299,36 +314,45 @@ export class Sender<Message extends ChannelMessage> {
       this.#batchUntil = Math.min(batchUntil, now + BATCH_MS) as Instant
       return undefined
     }
-    return this.#cutDatagram(allowance, now)
+    return this.#cutRun(allowance, now)
   }
 
   #mayHold(batchUntil: Instant, now: Instant): boolean {
-    const { segments } = this.runLength
-    return this.#datagramsInFlight >= BATCH_FROM && now < batchUntil && this.#segmenter.isWorthHolding(segments)
+    if (this.#datagramsInFlight < BATCH_FROM || now >= batchUntil) return false
+    // A longer run saves no slices, so it is not worth delaying a message that is a run already.
+    return this.#segmenter.isWorthHolding(this.#isSliced && this.#segmenter.hasLong ? 1 : this.runSegments)
   }
 
-  /** Cuts as many segments as one datagram and the windows allow. */
-  #cutDatagram(allowance: number, now: Instant): Segment {
-    const { segments } = this.runLength
-    const segmentWindow = Math.min(this.#segmentCredit, WINDOW_SEGMENTS)
+  /** Cuts as many segments as one packet and the windows allow. */
+  #cutRun(allowance: number, now: Instant): Segment {
+    const [segments, isSliced] = [this.runSegments, this.#isSliced]
+    const segmentWindow = isSliced ? this.#window : Math.min(this.#segmentCredit, WINDOW_SEGMENTS)
     const room = Math.min(allowance, segmentWindow - this.#count['in-flight'])
     const first = this.#cut(now)
-    const more: Uint8Array[] = []
-    while (1 + more.length < Math.min(segments, room) && this.#canCut) {
-      const next = this.#cut(now)
-      next.packet = next.firstPacket
+    const others: Outstanding<Message>[] = []
+    // The loss of the last packet takes a probe timeout to notice, so on a lossy path that is a single datagram.
+    const endsSingly = isSliced && this.#lossDetection.isLossy(now)
+    while (1 + others.length < Math.min(segments, room) && this.#canCut && !(endsSingly && this.#segmenter.isAtEnd))
+      others.push(this.#cut(now))
+    const length = 1 + others.length
+    if (isSliced) this.slicedRuns.onSent(length)
+    // Each slice takes a packet number, so that all thresholds count datagrams.
+    const datagrams = isSliced ? length : 1
+    this.#lastPacket += datagrams - 1
+    const packet = (first.firstPacket = this.#lastPacket + 1)
+    const inFlight = this.#datagramsInFlight + datagrams
+    for (const next of others) {
+      next.packet = next.firstPacket = packet
+      next.isDatagram = isSliced
       this.#setState(next, 'in-flight')
-      more.push(next.payload)
     }
-    const length = 1 + more.length
     // Once half the window is in use, four acknowledgements per window keep it moving.
-    const window = Math.min(this.#window, segmentWindow / length)
-    const isDue =
-      2 * (this.#datagramsInFlight + 1) > window && 4 * (this.#lastPacket + 1 - this.#lastUrgentPacket) >= window
+    const window = Math.min(this.#window, (segmentWindow * datagrams) / length)
+    const isDue = 2 * inFlight > window && 4 * (packet - this.#lastUrgentPacket) >= window
     // After a flight that left all at once, no earlier acknowledgement is on its way to make room.
-    const endsFlight = this.#datagramsInFlight + 1 >= window && this.#outstanding[0]?.firstSentAt === now
-    const isLast = endsFlight || length === (segments === 1 ? allowance : room)
-    return this.#transmit(first, isDue || isLast, now, length === 1 ? undefined : more)
+    const endsFlight = inFlight >= window && this.#outstanding[0]?.firstSentAt === now
+    const isLast = endsFlight || length === (segments === 1 || isSliced ? allowance : room)
+    return this.#transmit(first, isDue || isLast, now, length === 1 ? undefined : others.map(({ payload }) => payload))
   }
 
   #resume(now: Instant): void {
@@ -363,6 +387,7 @@ export class Sender<Message extends ChannelMessage> {
       packet: 0,
       sentAt: now,
       run: 0,
+      isDatagram: true,
       firstPacket: this.#lastPacket + 1,
       firstSentAt: now,
     }
@@ -379,7 +404,7 @@ export class Sender<Message extends ChannelMessage> {
     const carriesCopy = kind === 'regular' && (!mayBeQueued || this.oldestBytes <= SMALL_PAYLOAD)
     const oldest = carriesCopy ? this.#outstanding[0] : undefined
     if (oldest === undefined) return this.#packet(this.#nextSequence, NO_PAYLOAD, true)
-    if (oldest.state === 'in-flight' && oldest.run > 0) this.runLength.onLost(oldest.run, now)
+    if (oldest.state === 'in-flight' && oldest.run > 0 && !this.#isSliced) this.runLength.onLost(oldest.run, now)
     return this.#transmit(oldest, true, now)
   }
 
@@ -387,6 +412,7 @@ export class Sender<Message extends ChannelMessage> {
     const sent = this.#packet(segment.sequence, segment.payload, urgent, more)
     this.#setState(segment, 'unsent')
     segment.run = 1 + (more?.length ?? 0)
+    segment.isDatagram = true
     this.#setState(segment, 'in-flight')
     segment.packet = sent.packet
     segment.sentAt = now
@@ -401,8 +427,14 @@ export class Sender<Message extends ChannelMessage> {
 
   #onAcknowledged(segment: Outstanding<Message>, ack: Ack, inFlight: number, now: Instant): void {
     if (segment.state === 'acknowledged') return
-    if (segment.run === 0) return this.#setState(segment, 'acknowledged')
-    this.runLength.onAcknowledged(segment.run, now)
+    if (segment.run > 0) this.#onPacketAcknowledged(segment, ack, now)
+    if (segment.isDatagram) this.#congestion.onAcknowledged(segment.sentAt, inFlight)
+    this.#setState(segment, 'acknowledged')
+  }
+
+  #onPacketAcknowledged(segment: Outstanding<Message>, ack: Ack, now: Instant): void {
+    if (this.#isSliced) this.slicedRuns.onAcknowledged(segment.run)
+    else this.runLength.onAcknowledged(segment.run, now)
     // Behind a long queue every segment is probed for, so an acknowledgement of a later packet counts too.
     if (segment.firstPacket === ack.packet || (!segment.wasDeclaredLost && segment.packet === segment.firstPacket))
       this.#sampleDelay(segment.firstSentAt, ack, now)
@@ -419,8 +451,6 @@ export class Sender<Message extends ChannelMessage> {
       this.#lossDetection.onSpuriousLoss()
       this.#congestion.onSpuriousLoss()
     }
-    this.#congestion.onAcknowledged(segment.sentAt, inFlight)
-    this.#setState(segment, 'acknowledged')
   }
 
   #sampleDelay(sentAt: Instant, { packet, delayMs }: Ack, now: Instant): void {
@@ -431,6 +461,7 @@ export class Sender<Message extends ChannelMessage> {
 
   #detectLosses(now: Instant): void {
     this.#nextLossAt = NEVER
+    let lostPacket = 0
     for (const segment of this.#outstanding) {
       if (segment.state !== 'in-flight' || segment.packet > this.#largestAcknowledged) continue
       const lostAt = this.#lossDetection.lostAt(segment.sentAt, this.#largestAcknowledged - segment.packet)
@@ -440,7 +471,10 @@ export class Sender<Message extends ChannelMessage> {
       }
       this.#setState(segment, 'unsent')
       segment.wasDeclaredLost = true
-      if (segment.run > 0) this.runLength.onLost(segment.run, now)
+      if (!this.#isSliced && segment.run > 0) this.runLength.onLost(segment.run, now)
+      // A probe may have repeated the first segment of a run.
+      if (this.#isSliced && segment.packet !== lostPacket) this.slicedRuns.onLost(segment.run !== 1)
+      lostPacket = segment.packet
       this.#lossDetection.onLoss(now)
       this.#congestion.onLost(segment.sentAt, now)
     }
@@ -448,7 +482,7 @@ export class Sender<Message extends ChannelMessage> {
 
   #setState(segment: Outstanding<Message>, state: Outstanding<Message>['state']): void {
     const change = Number(state === 'in-flight') - Number(segment.state === 'in-flight')
-    if (segment.run > 0) this.#datagramsInFlight += change
+    if (segment.isDatagram) this.#datagramsInFlight += change
     this.#bytesInFlight += change * (segment.payload.length + SEGMENT_OVERHEAD)
     this.#count[segment.state]--
     this.#count[state]++

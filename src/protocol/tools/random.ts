@@ -7,7 +7,7 @@ export interface Random {
 }
 
 /** What a stream is for. Each purpose has a stream of its own, so that an extra draw for one does not shift the others. */
-export type RandomPurpose = 'instance' | 'nonce' | 'cookie' | 'seal' | 'rotation' | 'helpers' | 'gossip' | 'timing' | 'messages' | 'discovery' | 'objects' | 'tasks'
+export type RandomPurpose = 'instance' | 'nonce' | 'cookie' | 'seal' | 'rotation' | 'helpers' | 'gossip' | 'timing' | 'messages' | 'discovery' | 'objects' | 'tasks' | 'slices'
 
 /** Gives the stream of a purpose: the same stream each time. */
 export type Randomness = (purpose: RandomPurpose) => Random
