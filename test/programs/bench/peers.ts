@@ -17,10 +17,25 @@ export function installPackages(versions: Readonly<Record<string, string>>): str
   return folder
 }
 
-/** Resolves with its port. By default, it would disconnect a subscriber that falls some tens of megabytes behind. */
-export async function startRedis(folder: string): Promise<number> {
+/** Writes `cert.pem` and `key.pem` for 127.0.0.1. */
+export function createCertificate(folder: string): void {
+  const request = 'req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -days 1 -subj /CN=bench'
+  execFileSync('openssl', [...request.split(' '), '-addext', 'subjectAltName=IP:127.0.0.1'], {
+    cwd: folder,
+    stdio: 'pipe',
+  })
+}
+
+/**
+ * Resolves with its port. By default, it would disconnect a subscriber that falls some tens of megabytes behind.
+ * `tls` needs {@link createCertificate}.
+ */
+export async function startRedis(folder: string, { tls = false } = {}): Promise<number> {
   const port = await freePort()
-  const config = `bind 127.0.0.1\nport ${port}\nsave ""\nclient-output-buffer-limit pubsub 0 0 0\n`
+  const ports = tls
+    ? `port 0\ntls-port ${port}\ntls-cert-file cert.pem\ntls-key-file key.pem\ntls-auth-clients no`
+    : `port ${port}`
+  const config = `bind 127.0.0.1\n${ports}\nsave ""\nclient-output-buffer-limit pubsub 0 0 0\n`
   writeFileSync(join(folder, 'redis.conf'), config)
   await startServer('redis-server', ['./redis.conf'], folder, 'Ready to accept connections')
   return port

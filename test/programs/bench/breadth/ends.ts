@@ -1,6 +1,8 @@
 /** The ends of a conversation. A section calls the one in its own process directly, and far ends over IPC. */
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { readFileSync } from 'node:fs'
+import { createServer, type RequestListener } from 'node:http'
+import { createServer as createSecureServer } from 'node:https'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -15,9 +17,10 @@ import { roomsOn } from './rooms.ts'
 
 export interface Setup {
   readonly seed: number
-  /** Has the peers' packages. */
+  /** Has the peers' packages and their certificate. */
   readonly folder: string
   readonly redisPort: number
+  readonly redisTlsPort: number
 }
 
 /** The methods of an {@link End} that may be in another process. Only plain data reaches those. */
@@ -80,12 +83,18 @@ export class End {
     return cluster
   }
 
-  redisClient() {
-    return new (this.require('ioredis'))(this.#setup.redisPort, HOST)
+  pem(name: 'cert' | 'key'): Buffer {
+    return readFileSync(join(this.#setup.folder, `${name}.pem`))
   }
 
-  redisMeter(): Meter {
-    const client = this.redisClient()
+  redisClient(tls = false) {
+    const Redis = this.require('ioredis')
+    const { redisPort, redisTlsPort } = this.#setup
+    return tls ? new Redis(redisTlsPort, HOST, { tls: { ca: this.pem('cert') } }) : new Redis(redisPort, HOST)
+  }
+
+  redisMeter(tls = false): Meter {
+    const client = this.redisClient(tls)
     return async () => {
       const times = (await client.info('cpu')).matchAll(/used_cpu_(?:sys|user):([\d.]+)/g)
       return [...times].reduce((sum, [, seconds]) => sum + seconds * 1e6, 0)
@@ -134,8 +143,8 @@ export class End {
   }
 
   /** Resolves with the port. */
-  async serveHttp(): Promise<number> {
-    const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
+  async serveHttp(tls = false): Promise<number> {
+    const listener: RequestListener = (request, response) => {
       const chunks: Buffer[] = []
       request.on('data', (chunk) => chunks.push(chunk))
       request.on('end', () => {
@@ -143,13 +152,17 @@ export class End {
         sink.value = request.url === '/json' ? JSON.parse(body.toString()) : body
         response.end('1')
       })
-    })
+    }
+    const options = { keepAliveTimeout: 600_000 }
+    const server = tls
+      ? createSecureServer({ ...options, cert: this.pem('cert'), key: this.pem('key') }, listener)
+      : createServer(options, listener)
     await once(server.listen(0, HOST), 'listening')
     return (server.address() as AddressInfo).port
   }
 
-  async subscribeRedis(): Promise<void> {
-    const client = this.redisClient()
+  async subscribeRedis(tls = false): Promise<void> {
+    const client = this.redisClient(tls)
     client.on('messageBuffer', (channel, body) => {
       sink.value = channel.toString() === 'json' ? JSON.parse(body) : body
       this.#count()

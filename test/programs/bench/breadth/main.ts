@@ -1,5 +1,5 @@
 /**
- * Times every feature beside the peer that a user would choose: `npm run bench -- breadth`. It needs `redis-server`.
+ * Times every feature beside the peer that a user would choose: `npm run bench -- breadth`. It needs `redis-server` and `openssl`.
  *
  * --seed N        The seed of the inputs. Default: a random one, which is printed.
  * --only A,B      Only these sections.
@@ -13,7 +13,7 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { launchNode } from '../../../processes/launch.ts'
-import { installPackages, startRedis, versionOf } from '../peers.ts'
+import { createCertificate, installPackages, startRedis, versionOf } from '../peers.ts'
 import { positiveInteger } from '../program.ts'
 import { printHeader } from '../topics/table.ts'
 import type { Setup } from './ends.ts'
@@ -39,7 +39,9 @@ for (const name of sections)
 
 console.log(`Seed ${seed}, Node ${process.version}, Redis ${versionOf('redis-server')}\n`)
 const folder = installPackages(PACKAGES)
-const setup: Setup = { seed, folder, redisPort: await startRedis(folder) }
+createCertificate(folder)
+const [redisPort, redisTlsPort] = [await startRedis(folder), await startRedis(folder, { tls: true })]
+const setup: Setup = { seed, folder, redisPort, redisTlsPort }
 printHeader('Call', 'Peer', 'Peer, µs', 'rollcall, µs', 'Ratio', 'Ratio with `thread`')
 for (const name of sections) {
   const child = launchNode(fileURLToPath(new URL('process.js', import.meta.url)), [JSON.stringify(setup), name])

@@ -1,4 +1,4 @@
-/** Bursts of messages to one receiver, beside Redis pub/sub. */
+/** Bursts of messages to one receiver, beside Redis pub/sub without and with TLS. */
 import type { Cluster } from '../../../../src/index.ts'
 import type { End } from './ends.ts'
 import { payloadTitle, serialized } from './inputs.ts'
@@ -6,7 +6,7 @@ import { type Contestant, type Meter, race, warmUp } from './race.ts'
 
 type Send = (data: unknown) => unknown
 
-const PEER = 'Redis pub/sub'
+const PEERS = ['Redis pub/sub', 'Redis with TLS']
 
 const CALLS: Readonly<Record<string, (cluster: Cluster) => Send>> = {
   publish: (cluster) => {
@@ -20,9 +20,10 @@ const CALLS: Readonly<Record<string, (cluster: Cluster) => Send>> = {
 }
 
 export async function oneWay(near: End): Promise<void> {
-  const [far, redis, redisCpu] = [near.launchFarEnd(), near.redisClient(), near.redisMeter()]
+  const far = near.launchFarEnd()
+  const servers = [false, true].map((tls) => ({ client: near.redisClient(tls), cpu: near.redisMeter(tls) }))
   const clusters = [await near.joinFarEnds([far]), await near.joinFarEnds([far], { thread: true })]
-  await far.subscribeRedis()
+  for (const tls of [false, true]) await far.subscribeRedis(tls)
 
   function fieldOf(sendOf: (cluster: Cluster) => Send, data: unknown, count: number): Contestant[] {
     const burst = (send: Send, ...others: Meter[]): Contestant => ({
@@ -35,7 +36,7 @@ export async function oneWay(near: End): Promise<void> {
     })
     const channel = Buffer.isBuffer(data) ? 'bytes' : 'json'
     const ours = clusters.map((cluster) => burst(sendOf(cluster)))
-    return [burst(() => redis.publish(channel, serialized(data)), redisCpu), ...ours]
+    return [...servers.map(({ client, cpu }) => burst(() => client.publish(channel, serialized(data)), cpu)), ...ours]
   }
 
   for (const [name, sendOf] of Object.entries(CALLS)) {
@@ -48,9 +49,9 @@ export async function oneWay(near: End): Promise<void> {
       [1e6, 'bytes'],
     ] as const) {
       const field = fieldOf(sendOf, near.inputs.payload(bytes, shape), Math.min(200, Math.ceil(2e5 / bytes)))
-      await race(`\`${name}()\`, ${payloadTitle(bytes, shape)}`, PEER, field)
+      await race(`\`${name}()\`, ${payloadTitle(bytes, shape)}`, PEERS, field)
     }
   }
   const broadcast = (cluster: Cluster) => (data: unknown) => cluster.broadcast(data)
-  await race('`broadcast()`, 100 B', PEER, fieldOf(broadcast, near.inputs.payload(100, 'objects'), 50))
+  await race('`broadcast()`, 100 B', PEERS, fieldOf(broadcast, near.inputs.payload(100, 'objects'), 50))
 }

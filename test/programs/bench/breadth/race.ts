@@ -68,12 +68,18 @@ export async function warmUp(contestants: readonly Contestant[], count: number):
   for (const { step } of contestants) for (let done = 0; done < count;) done += await step()
 }
 
-/** Prints the median turn of each contestant, in the order of {@link printResult}. */
-export async function race(call: string, peer: string, field: readonly Contestant[], rounds = ROUNDS): Promise<void> {
+/** Prints a row for each peer, with the median turns. The field has the peers first, in the order of {@link printResult}. */
+export async function race(
+  call: string,
+  peer: string | readonly string[],
+  field: readonly Contestant[],
+  rounds = ROUNDS,
+): Promise<void> {
   const turns = field.map((): number[] => [])
   for (let round = 0; round < rounds; round++)
     for (const [index, contestant] of field.entries()) turns[index]?.push(await turn(contestant))
-  printResult(call, peer, turns.map(median))
+  const [peers, times] = [[peer].flat(), turns.map(median)]
+  for (const [index, name] of peers.entries()) printResult(call, name, [times[index]!, ...times.slice(peers.length)])
 }
 
 /** The times are those of the peer, of rollcall inline, and of rollcall with `thread` if that takes part in the call. */

@@ -1,5 +1,6 @@
-/** Requests, one at a time and with a tiny reply, beside keep-alive HTTP. */
-import { Agent, request } from 'node:http'
+/** Requests with a tiny reply, beside keep-alive HTTP and HTTPS. */
+import * as http from 'node:http'
+import * as https from 'node:https'
 import type { Cluster } from '../../../../src/index.ts'
 import { type End, type FarEnd, HOST } from './ends.ts'
 import { payloadTitle, serialized } from './inputs.ts'
@@ -8,13 +9,18 @@ import { awaited, type Contestant, printResult, race, turn, warmUp } from './rac
 type Call = (data: unknown) => Promise<unknown>
 
 const PEER = 'keep-alive HTTP'
+const PEERS = [PEER, 'keep-alive HTTPS']
+const AT_ONCE = 32
 const FIRST_CALLS = 2000
 const WARM_AFTER_CALLS = 10_000
 /** No call may time out on a busy machine. */
 const OPTIONS = { timeoutMs: 60_000 }
 
-async function httpCall(far: FarEnd): Promise<Call> {
-  const target = { host: HOST, port: await far.serveHttp(), method: 'POST', agent: new Agent({ keepAlive: true }) }
+/** With the server's certificate, it uses HTTPS. */
+async function httpCall(far: FarEnd, ca?: Buffer): Promise<Call> {
+  const { Agent, request } = ca === undefined ? http : https
+  const port = await far.serveHttp(ca !== undefined)
+  const target = { host: HOST, port, method: 'POST', agent: new Agent({ keepAlive: true, ca }) }
   return (data) =>
     new Promise((resolve, reject) => {
       const path = Buffer.isBuffer(data) ? '/bytes' : '/json'
@@ -32,6 +38,17 @@ function methodCall(cluster: Cluster): Call {
 function askCall(cluster: Cluster): Call {
   const { name } = cluster.peers()[0]!
   return (data) => cluster.ask(name, data, OPTIONS)
+}
+
+/** Each caller makes its next call as soon as it has a reply, as those of a busy server do. */
+function concurrent(call: () => Promise<unknown>, inARow: number, far: FarEnd): Contestant {
+  const caller = async (): Promise<void> => {
+    for (let done = 0; done < inARow; done++) await call()
+  }
+  return {
+    step: async () => (await Promise.all(Array.from({ length: AT_ONCE }, caller))).length * inARow,
+    others: [far.cpu],
+  }
 }
 
 /** Twenty at a time, which is quicker. */
@@ -56,11 +73,11 @@ export async function firstRequests(near: End): Promise<void> {
 
 export async function requestsInOneProcess(near: End): Promise<void> {
   const data = near.inputs.payload(100, 'objects')
-  const [http, cluster] = [await httpCall(near), await near.joinFarEnds([near])]
+  const [plain, cluster] = [await httpCall(near), await near.joinFarEnds([near])]
   const calls = { call: methodCall(cluster), ask: askCall(cluster) }
-  await warmUpCalls([http, http, calls.call, calls.ask], data)
+  await warmUpCalls([plain, plain, calls.call, calls.ask], data)
   for (const [name, call] of Object.entries(calls)) {
-    const field = [http, call].map((each) => awaited(() => each(data)))
+    const field = [plain, call].map((each) => awaited(() => each(data)))
     await warmUp(field, 2000)
     await race(`\`${name}()\`, 100 B, in one process`, PEER, field, 21)
   }
@@ -69,7 +86,7 @@ export async function requestsInOneProcess(near: End): Promise<void> {
 export async function requests(near: End): Promise<void> {
   const far = near.launchFarEnd()
   const clusters = [await near.joinFarEnds([far]), await near.joinFarEnds([far], { thread: true })]
-  const calls = [await httpCall(far), ...clusters.map(methodCall)]
+  const calls = [await httpCall(far), await httpCall(far, near.pem('cert')), ...clusters.map(methodCall)]
   await warmUpCalls(calls, near.inputs.payload(100, 'objects'))
   for (const [bytes, shape] of [
     [100, 'objects'],
@@ -82,6 +99,16 @@ export async function requests(near: End): Promise<void> {
     const data = near.inputs.payload(bytes, shape)
     const field = calls.map((call) => awaited(() => call(data), Math.ceil(2000 / bytes), [far.cpu]))
     await warmUp(field, Math.min(1000, 3e6 / bytes))
-    await race(`\`call()\`, ${payloadTitle(bytes, shape)}`, PEER, field)
+    await race(`\`call()\`, ${payloadTitle(bytes, shape)}`, PEERS, field)
+  }
+  for (const [bytes, shape, inARow] of [
+    [100, 'objects', 10],
+    [1e3, 'objects', 10],
+    [1e4, 'text', 2],
+  ] as const) {
+    const data = near.inputs.payload(bytes, shape)
+    const field = calls.map((call) => concurrent(() => call(data), inARow, far))
+    await warmUp(field, 300 * inARow)
+    await race(`\`call()\`, ${payloadTitle(bytes, shape)}, ${AT_ONCE} at once`, PEERS, field)
   }
 }
