@@ -13,6 +13,7 @@ import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, compileModule, type ModuleCode } from './compile.ts'
 import { loaderError } from './errors.ts'
 import { isWritten, readText, throughLayer, writtenLayer } from './file-view.ts'
+import { inputsOf } from './inputs.ts'
 import { packageScope } from './packages.ts'
 import { ThreadStream } from './thread-stream.ts'
 import { isTypeScript, runsTypeScript } from './typescript-paths.ts'
@@ -62,11 +63,10 @@ export function codeOfFile(path: string): Code {
   return runHandler(() => {
     // Before it is compiled, so that correcting a syntax error also starts a new run.
     if (!files.has(key)) reportToWatchMode(path)
-    const version = versionOf(path)
     const known = files.get(key)
-    if (known?.version === version) return known.code
+    if (known?.version === versionOf(path)) return known.code
     const code = read(path, user)
-    files.set(key, { version, code })
+    files.set(key, { version: versionOf(path), code })
     return code
   })
 }
@@ -107,8 +107,8 @@ export function codeOfDataUrl(url: string): Code {
 /** A test may rewrite a program between two starts. Installed packages are assumed not to change. */
 function versionOf(path: string): string {
   if (isInstalled(path)) return 'installed'
-  const { mtimeMs, size } = statSync(path)
-  return `${mtimeMs} ${size}`
+  const stats = [path, ...inputsOf(path)].map((file) => statSync(file, { throwIfNoEntry: false }))
+  return stats.map((each) => `${each?.mtimeMs} ${each?.size}`).join()
 }
 
 function isInstalled(path: string): boolean {
@@ -149,6 +149,7 @@ function compileFile(path: string, user: User): Code {
 function compileAs(format: Format, path: string, user: User): Code {
   const isOfTest = user === 'test'
   const source = sourceOf(path, format, user)
+  for (const input of inputsOf(path)) reportToWatchMode(input)
   return format === 'module'
     ? compileModule({ ...source, isOfTest, filename: pathToFileURL(path).href })
     : compileCommonJs({ ...source, isOfTest, filename: path })

@@ -16,6 +16,8 @@ export interface Tsc {
 }
 
 export interface Program {
+  /** With all that its files import. */
+  paths(): readonly string[]
   /** The text that it has read. Undefined for a file that is not part of it. */
   textOf(path: string): string | undefined
   /** Undefined for a file that has no output. */
@@ -29,7 +31,7 @@ interface Position {
 
 interface Parsed {
   readonly fileNames: readonly string[]
-  readonly options: object
+  readonly options: Options
 }
 
 interface Transpiler<Diagnostic> {
@@ -46,7 +48,13 @@ interface ClassicDiagnostic {
   readonly messageText: unknown
 }
 
+interface ClassicHost {
+  readFile(path: string): string | undefined
+  getSourceFile(path: string, settings: object, ...rest: unknown[]): SourceFile | undefined
+}
+
 interface ClassicProgram {
+  getSourceFiles(): readonly { readonly fileName: string }[]
   getSourceFile(path: string): SourceFile | undefined
   getSyntacticDiagnostics(file: SourceFile): readonly ClassicDiagnostic[]
   emit(file: SourceFile, write: (path: string, text: string) => void): unknown
@@ -58,7 +66,7 @@ interface ClassicApi extends Transpiler<ClassicDiagnostic> {
   readonly JSDocParsingMode?: { readonly ParseForTypeErrors: number }
   convertCompilerOptionsFromJson(json: object, directory: string): Pick<Parsed, 'options'>
   getParsedCommandLineOfConfigFile(path: string, overrides: undefined, host: object): Parsed
-  createCompilerHost(options: object): object
+  createCompilerHost(options: object): ClassicHost
   createProgram(files: readonly string[], options: object, host: object): ClassicProgram
   flattenDiagnosticMessageText(text: unknown, newline: string): string
 }
@@ -69,6 +77,7 @@ interface NativeDiagnostic {
 }
 
 interface NativeProgram {
+  getSourceFileNames(): readonly string[]
   getSourceFile(path: string): SourceFile | undefined
   getSyntacticDiagnostics(path: string): readonly NativeDiagnostic[]
   getJavaScriptEmit(paths: readonly string[]): { readonly outputFiles: ReadonlyMap<string, SourceFile> }
@@ -107,13 +116,34 @@ function classicTsc(api: ClassicApi, major: number): Tsc {
     const message = api.flattenDiagnosticMessageText(messageText, '\n')
     throw syntaxError(message, path, file.getLineAndCharacterOfPosition(start))
   }
+  /** By path and settings. Bound: the declaration files of the projects. */
+  const declarations = new Map<string, WeakRef<SourceFile>>()
+  // Parsing the types of packages is most of the work, and the projects of a workspace have the same ones.
+  const sharingDeclarations = (host: ClassicHost): ClassicHost => ({
+    ...host,
+    getSourceFile(path, settings, ...rest) {
+      if (!/\.d\.[cm]?ts$/.test(path)) return host.getSourceFile(path, settings, ...rest)
+      const key = JSON.stringify([path, settings], ['languageVersion', 'impliedNodeFormat'])
+      const known = declarations.get(key)?.deref()
+      if (known !== undefined && known.text === host.readFile(path)) return known
+      const file = host.getSourceFile(path, settings, ...rest)
+      if (file !== undefined) declarations.set(key, new WeakRef(file))
+      return file
+    },
+  })
   return {
     major,
     open(config, extra, overrides) {
       const parsed = api.getParsedCommandLineOfConfigFile(config, undefined, api.sys)
-      // Nothing is written, so an output may have the path of an input.
-      const options = { ...merged(parsed.options, overrides, convert), suppressOutputPathCheck: true }
-      const host = { ...api.createCompilerHost(options), jsDocParsingMode: api.JSDocParsingMode?.ParseForTypeErrors }
+      const options = {
+        ...merged(parsed.options, overrides, convert),
+        // Nothing is written, so an output may have the path of an input.
+        suppressOutputPathCheck: true,
+        // The built-in types reach the output only as metadata.
+        ...(parsed.options['emitDecoratorMetadata'] !== true && { noLib: true }),
+      }
+      const jsDocParsingMode = api.JSDocParsingMode?.ParseForTypeErrors
+      const host = { ...sharingDeclarations(api.createCompilerHost(options)), jsDocParsingMode }
       // It can take hundreds of megabytes of the test's heap, and is rarely needed once a program has started.
       let held: WeakRef<ClassicProgram> | undefined
       const current = (): ClassicProgram => {
@@ -122,6 +152,10 @@ function classicTsc(api: ClassicApi, major: number): Tsc {
         return program
       }
       return {
+        paths: () =>
+          current()
+            .getSourceFiles()
+            .map(({ fileName }) => fileName),
         textOf: (path) => current().getSourceFile(path)?.text,
         emit(path) {
           const program = current()
@@ -161,6 +195,7 @@ function nativeTsc(entry: string, major: number): Tsc {
       const options = merged(parsed.options, overrides, (json) => convert(json, config))
       const program = api().createProgram([...parsed.fileNames, ...extra], options)
       return {
+        paths: () => program.getSourceFileNames(),
         textOf: (path) => program.getSourceFile(path)?.text,
         emit(path) {
           check(path, program.getSyntacticDiagnostics(path))

@@ -1,5 +1,7 @@
 /** Compiles a file with its project's TypeScript, which gets the whole configuration and sees the types of all files. */
 import { findEsbuild } from './esbuild.ts'
+import { isFile, readText } from './file-view.ts'
+import { findInputs } from './inputs.ts'
 import { packageScope } from './packages.ts'
 import { withoutHashbang } from './scripts.ts'
 import { hasDecorators, hasModuleSyntax } from './stripping.ts'
@@ -103,11 +105,16 @@ function modernTarget({ project = {} }: Pick<Unit, 'project'>): Options {
   return { target: 'es2022', useDefineForClassFields: definesClassFields(project) }
 }
 
-function emit(tsc: Tsc, config: string, { path, text }: Unit, overrides: Options): string | undefined {
+function emit(tsc: Tsc, config: string, unit: Unit, overrides: Options): string | undefined {
+  const { path } = unit
   const program = programOf(tsc, config, overrides)
   // A test may rewrite a file between two starts.
-  const output = program.textOf(path) === text ? program.emit(path) : undefined
-  return output ?? programOf(tsc, config, overrides, path).emit(path)
+  const isCurrent = (file: string): boolean => isFile(file) && program.textOf(file) === readText(file)
+  const output = isCurrent(path) && findInputs(program, unit).every(isCurrent) ? program.emit(path) : undefined
+  if (output !== undefined) return output
+  const reopened = programOf(tsc, config, overrides, path)
+  findInputs(reopened, unit)
+  return reopened.emit(path)
 }
 
 /** With `added`, it reads the project again, and includes that file. */

@@ -52,6 +52,18 @@ it('reports a missing import in watch mode', async () => {
   expect(watched).toContain('later.mjs')
 })
 
+it('reports the file of a const enum in watch mode, although the program never loads it', async () => {
+  const files = {
+    'entry.mts': `import { Port } from './port.mjs'; console.log(Port.Http)`,
+    'port.mts': `console.log('loaded'); export const enum Port { Http = 80 }`,
+    'tsconfig.json': '{ "compilerOptions": { "module": "nodenext", "outDir": "out" } }',
+  }
+  const env = { WATCH_REPORT_DEPENDENCIES: '1', NODE_PATH: join(ROOT, 'node_modules') }
+  const { stdout, watched } = await simulate(files, [], env)
+  expect(stdout.trim()).toBe('80')
+  expect(watched).toContain('port.mts')
+})
+
 it('does not warn of type stripping, and leaves other warnings on', async () => {
   const { stdout, stderr } = await simulate({ 'entry.mts': `console.log('stripped' as string)` })
   expect(stdout).toContain('stripped')

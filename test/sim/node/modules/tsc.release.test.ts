@@ -87,6 +87,33 @@ describe.each([5, 6, 7])('With TypeScript %i', (version) => {
     expect(await simulated(install({ options, type, main, files }, version))).toBe('80')
   })
 
+  it.each([{ noEmit: true }, { emitDeclarationOnly: true, declaration: true }, { outDir: null }])(
+    'a project with %j runs as under its tsx',
+    async (only) => {
+      const options = { module: 'commonjs', importHelpers: true, ...only }
+      const main = `import http from 'node:http'
+        import('only-esm').then(({ answer }) => console.log(typeof http.createServer, answer))`
+      const { files } = PROJECTS['import() in CommonJS under nodenext']
+      expect(await simulated(install({ options, type: 'none', main, files }, version, true))).toBe('function 42')
+    },
+  )
+
+  it('an unchanged file follows a const enum that the test rewrites', async () => {
+    const folder = install({ main: SHOW, files }, version)
+    expect(await simulated(folder)).toBe('80')
+    saveIn(folder, 'src/port.ts', 'export const enum Port { Http = 8080 }')
+    expect(await simulated(folder)).toBe('8080')
+    rmSync(join(folder, 'src/port.ts'))
+    await expect(simulated(folder)).rejects.toThrow('port.js')
+  })
+
+  it('decorator metadata follows a declaration that the test rewrites', async () => {
+    const folder = install(PROJECTS['decorator metadata for types of other files'], version)
+    expect(await simulated(folder)).toBe('Number,String,Object,Stock,Boolean')
+    saveIn(folder, 'src/ids.d.ts', 'type Id = string')
+    expect(await simulated(folder)).toBe('Number,String,Object,Stock,String')
+  })
+
   it('preserved JSX runs', async () => {
     const view = 'const React = { createElement: (tag: string) => tag }\nconsole.log(<p />)'
     const given = { options: { jsx: 'preserve' }, main: 'import "./view.js"', files: { 'src/view.tsx': view } }
