@@ -93,7 +93,8 @@ export function seedFault(value: unknown): string | undefined {
   const form = 'must be "host" or "host:port"'
   if (typeof value !== 'string') return form
   if (value.length > OVERLONG) return `${form}, with a host of at most 253 characters`
-  if (hasRemark(value)) return 'must begin a comment with #, since a semicolon separates seeds'
+  if (hasRemark(value))
+    return 'must begin a comment with #, since a semicolon separates seeds. If all are seeds, write commas between them'
   if (SRV_PREFIX.test(value) && parseSeed(value) === undefined)
     return 'must be "srv:" and a DNS name without a port, such as "srv:_shop._udp.example.com"'
   if (/^(?!udp:)\w+:\/\//i.test(value)) return `${form}: members use UDP, so the only scheme allowed is udp://`

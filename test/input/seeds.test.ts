@@ -211,6 +211,11 @@ describe('A semicolon between spaces', () => {
       expect(() => resolveOptions({ seeds })).toThrow('must begin a comment with #')
   })
 
+  it('is told the remedy if the word is a host', () => {
+    expect(() => resolveOptions({ seeds: '10.0.0.1 ; db' })).toThrow('write commas between them')
+    expect(seedList('10.0.0.1, db')).toEqual(['10.0.0.1', 'db'])
+  })
+
   it("lets no word of the remark become a function's seed", () => {
     expect(sampleSeeds('10.0.0.1 ; was 10.0.0.2\n;10.0.0.3\n10.0.0.4', 0)).toMatchObject({
       seeds: ['10.0.0.4'],
