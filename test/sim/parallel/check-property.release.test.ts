@@ -147,10 +147,7 @@ describe('The result equals that of one thread', () => {
     }
     const alone = await printed(1)
     expect(alone).toMatchObject({ code: 0, out: expect.stringMatching(/^loaded\n(?:m\d 0\.\d+\n){8}$/) })
-    expect(alone.errors.match(/SIMULATION_\w+/g).sort()).toEqual([
-      ...Array(4).fill('SIMULATION_OPTIONS'),
-      'SIMULATION_OUTSIDE',
-    ])
+    expect(alone.errors.match(/SIMULATION_\w+/g).sort()).toEqual(['SIMULATION_OPTIONS', 'SIMULATION_OUTSIDE'])
     expect(await printed(2)).toEqual(alone)
   })
 })

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { checkProperty, play, Simulation } from '../../../sim/index.ts'
+import { forgetWarnings } from '../../../sim/kernel/warnings.ts'
 import { examine } from '../../../sim/search/examine.ts'
 import { program as builtCommand, said } from '../cli/support.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -98,6 +99,7 @@ describe('The end of a process', () => {
     expect(outcome.ok ? kindsOf(warnings) : outcome.kind).toEqual(verdict)
 
     warnings = []
+    forgetWarnings()
     const replayed = await checkProperty({ ...options, replay: scenario, reportDirectory }).then(
       () => kindsOf(warnings),
       (error) => error.counterexample.failure.kind,
