@@ -176,6 +176,41 @@ describe('A silent seed does not delay a newcomer', () => {
   })
 })
 
+describe('The wait for a silent seed leaves time to join the only member', () => {
+  const GONE = podName(50)
+
+  it.each([
+    ['a short timeout', {}, { joinTimeoutMs: 200 }, 0],
+    ['a short timeout under wan', { profile: 'wan' }, { joinTimeoutMs: 1000 }, 0],
+    ['a lookup that takes most of the timeout', {}, {}, 4900],
+  ])('with %s', async (_title, options, start, lookupMs) => {
+    const hosts = [GONE, FIRST]
+    const lookup = Promise.withResolvers()
+    const own = (name) => ({ ...options, seeds: name === SECOND ? () => lookup.promise : hosts })
+    const sim = simulation(hosts, own, { start: (name) => ({ ...start, required: name === SECOND }) })
+    sim.vanish(GONE)
+    await sim.run(6000)
+    sim.add(SECOND)
+    await sim.run(lookupMs)
+    lookup.resolve([sim.cluster(FIRST).self.address, '10.0.0.1'])
+    expect(await started(sim, SECOND)).toMatchObject({ joined: true, listed: expect.arrayContaining([FIRST]) })
+  })
+})
+
+it('Newcomers whose start() has timed out still wait for a seed that has joined', async () => {
+  const running = podNames(2)
+  const lookup = Promise.withResolvers()
+  const sim = simulation(running, (name) => (running.includes(name) ? {} : { seeds: () => lookup.promise }), {
+    warm: true,
+  })
+  for (const name of [FIRST, SECOND]) sim.add(name)
+  await sim.run(6000)
+  sim.on('packet', ({ from }) => (running.includes(from) ? { delayMs: 20 } : undefined))
+  lookup.resolve(sim.running.map((name) => sim.cluster(name).self.address))
+  await sim.runUntil(() => sim.cluster(FIRST).joined)
+  expect(sim.service(FIRST).joins).toEqual(expect.arrayContaining(running))
+})
+
 describe('An observer', () => {
   const [MEMBER, OTHER] = podNames(2)
 

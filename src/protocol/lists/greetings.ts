@@ -286,6 +286,11 @@ export class Greetings {
     return true
   }
 
+  setUrgent(isUrgent: boolean, now: Instant): void {
+    this.#wait.isUrgent = isUrgent
+    this.#reviewWait(now)
+  }
+
   /** A port has refused a connected send. False if that was no check of a seed. */
   refused(check: Sequence, now: Instant): boolean {
     if (!this.#wait.onRefusal(check)) return false

@@ -32,6 +32,8 @@ export interface SeedWaitParts {
 export class SeedWait {
   /** A lookup or a search may yet yield more seeds. */
   expectsSeeds = false
+  /** `start()` is about to time out, and any list is better than none. */
+  isUrgent = false
   readonly #parts: SeedWaitParts
   #phase: 'unbegun' | 'waiting' | 'over' = 'unbegun'
   #deadline = Infinity
@@ -72,8 +74,9 @@ export class SeedWait {
     this.#checks.clear()
   }
 
-  /** Whether any seed may still turn out to have joined. */
+  /** Whether any seed may still turn out to have joined in time. */
   awaits(silent: readonly SilentSeed[]): boolean {
+    if (this.isUrgent) return false
     return this.expectsSeeds || silent.some((seed) => this.#checkOf(seed) !== 'refused')
   }
 

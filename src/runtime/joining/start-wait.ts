@@ -44,6 +44,8 @@ export class StartWait {
   #silentSeeds: SilentSeeds | undefined
   /** Undefined while a predecessor has the port or the name, and after the end. */
   #timeout: Timer | undefined
+  /** Ends the wait for a joined seed, while there is still time to join another. */
+  #hurry: Timer | undefined
   #nextCheck: Timer | undefined
   #hasEnded = false
   /** The timeout expired before the socket was bound. */
@@ -68,13 +70,17 @@ export class StartWait {
     const { surroundings, options } = this.#parts
     const expire = (): void => this.#inTurn(() => this.#onTimeout())
     const isPaused = (): boolean => this.#awaitsService
+    const hurry = (): void => this.#endpoint?.driver.input((engine, now) => engine.hurryJoin(now))
+    const hurryAfterMs = Math.max(this.#timeoutMs / 2, this.#timeoutMs - options.settings.requestTimeoutMs)
+    this.#hurry ??= stallTimer(surroundings, hurryAfterMs, hurry, { unref: options.unref, isPaused })
     this.#timeout ??= stallTimer(surroundings, this.#timeoutMs, expire, { unref: options.unref, isPaused })
   }
 
   /** Time spent waiting for a predecessor does not count against the seeds. */
   stopTimeout(): void {
     this.#timeout?.cancel()
-    this.#timeout = undefined
+    this.#hurry?.cancel()
+    this.#timeout = this.#hurry = undefined
     this.#isOverdue = false
   }
 
