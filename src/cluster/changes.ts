@@ -1,7 +1,9 @@
 /** Decides when the event `change` is emitted. */
 import type { Member } from '../client/member.ts'
 import { inStartContext, type Surroundings, type Timer } from '../surroundings.ts'
-import { isUnchanged } from './settled/difference.ts'
+
+/** Beside the metadata, these make a change of this member. */
+const OWN_FIELDS = ['instance', 'address', 'busy', 'leaving'] as const
 
 export class Changes {
   readonly #surroundings: Surroundings
@@ -10,6 +12,8 @@ export class Changes {
   /** Nothing is emitted until start() resolves: a member that lists only itself so far would take all the work. */
   #state: 'starting' | 'open' | 'ended' = 'starting'
   #isInHandler = false
+  /** This member's metadata as it is sent. What `readMetadata` makes of it may hold private fields or functions. */
+  #published: Uint8Array = new Uint8Array()
   /** Set while a change that a handler has made waits for the next turn, so that handlers neither nest nor block the loop. */
   #deferred: Timer | undefined
 
@@ -31,8 +35,11 @@ export class Changes {
   }
 
   /** A new incarnation alone is no change, or a handler that writes the same metadata each time would never rest. */
-  onSelf(self: Member, previous: Member): void {
-    if (this.#state !== 'open' || (isUnchanged(self, previous) && self.busy === previous.busy)) return
+  onSelf(self: Member, previous: Member, published: Uint8Array): void {
+    const isUnchanged =
+      Buffer.compare(published, this.#published) === 0 && OWN_FIELDS.every((field) => self[field] === previous[field])
+    this.#published = published
+    if (this.#state !== 'open' || isUnchanged) return
     if (!this.#isInHandler && this.#deferred === undefined) return this.#flush()
     const flush = (): void => this.#flush()
     this.#deferred ??=

@@ -87,6 +87,26 @@ export function changesContract(driver: ContractDriver): void {
       expect(lists).toEqual(['a', 'a1'])
     })
 
+    it('follows what is published, although the results of readMetadata cannot be compared', async () => {
+      class Weight {
+        #value
+        constructor(value) {
+          this.#value = value
+        }
+        toString() {
+          return String(this.#value)
+        }
+      }
+      for (const readMetadata of [(raw) => new Weight(raw), (raw) => ({ toString: () => String(raw) })]) {
+        const a = make({ metadata: 1, readMetadata })
+        const lists = changesOf(a)
+        await world.settle(a.start())
+        for (const weight of [1, 2, 2]) await world.settle(a.setMetadata(weight))
+        await world.settle(a.close())
+        expect(lists).toEqual(['a1', 'a2'])
+      }
+    })
+
     it('reports leaving to all handlers if one of them calls leave()', async () => {
       const a = make().once('change', () => void a.leave())
       const lists = changesOf(a)
