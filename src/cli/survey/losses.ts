@@ -27,7 +27,8 @@ export function lossLines(lossy: readonly Lossy[] = []): readonly string[] {
   if (second === undefined) {
     return [
       `${first.name} is losing packets: ${first.percent} % of its latest round trips failed. It noticed that ${duration(first.ageMs)} ago.`,
-      `Remedy: check the network interface, link and firewall of its host for packet loss.`,
+      // A loss that all share may have been noticed by one member so far.
+      'Remedy: check the network interface, link and firewall of its host for packet loss, and then the network that it shares with its peers.',
     ].map(escaped)
   }
   const worst = Math.max(...lossy.map(({ percent }) => percent))
