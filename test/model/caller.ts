@@ -72,6 +72,7 @@ export class Caller {
       if (fails.includes(code)) return true
       if (failsInTrouble.includes(code)) return !wasCalm || !subject.isCalm
       if (failsWithKeySource.includes(code)) return subject.hasKeySource
+      if (CALLS[call].failsIfCutShort?.includes(code)) return subject.called.has('close')
       if (code !== 'ROLLCALL_STATE') return false
       const hasEnded = subject.isEnding && !subject.mustBeDraining
       const isInterrupted = refused !== undefined && !outlastsEnd && (hasEnded || refused(subject) === true)

@@ -18,6 +18,8 @@ export interface Call {
   readonly failsInTrouble?: readonly ErrorCode[]
   /** Those with which it may fail if `keys` is a function. */
   readonly failsWithKeySource?: readonly ErrorCode[]
+  /** Those with which it may fail if close(), a signal or a timeout of 0 has cut the leave short. */
+  readonly failsIfCutShort?: readonly ErrorCode[]
   readonly takesSignal?: true
   /** It may stay open until its signal aborts or the cluster closes. */
   readonly waits?: true
@@ -47,6 +49,8 @@ const unlessStarted: Refusal = (s) =>
 const NO_REPLY: ErrorCode[] = ['ROLLCALL_TIMEOUT', 'ROLLCALL_NO_MEMBER']
 
 const REQUEST = { refused: unlessBoundOrWhenDrained, takesSignal: true, failsInTrouble: NO_REPLY } as const
+/** A leave rejects if it drops accepted messages. */
+const LEAVE = { ends: 'cluster', failsIfCutShort: ['ROLLCALL_STATE', 'ROLLCALL_TIMEOUT'] } as const
 const POOL_CALL = { refused: whenPoolClosed, takesSignal: true, failsInTrouble: NO_REPLY } as const
 const KEY_CHANGE = { refused: whenClosed, failsWithKeySource: ['ROLLCALL_KEY'] } as const
 
@@ -60,11 +64,11 @@ const LIFE_CYCLE: Record<string, Call> = {
   'Cluster.leave': {
     run: (s, signal) => (signal ? s.leaveInHaste({ signal }) : s.leave()),
     takesSignal: true,
-    ends: 'cluster',
+    ...LEAVE,
   },
-  'Cluster.leave at once': { run: (s) => s.leaveInHaste({ timeoutMs: 0 }), ends: 'cluster' },
+  'Cluster.leave at once': { run: (s) => s.leaveInHaste({ timeoutMs: 0 }), ...LEAVE },
   'Cluster.close': { run: (s) => s.close(), ends: 'cluster' },
-  'Cluster.asyncDispose': { run: (s) => s.leave(() => s.cluster[Symbol.asyncDispose]()), ends: 'cluster' },
+  'Cluster.asyncDispose': { run: (s) => s.leave(() => s.cluster[Symbol.asyncDispose]()), ...LEAVE },
   'Cluster.closed': { run: ({ cluster }) => cluster.closed, waits: true },
 }
 
