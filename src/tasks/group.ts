@@ -94,6 +94,8 @@ export class Group {
     this.#planner.clear()
     this.#warnings.update()
     this.updateRole()
+    // First, so that the new owners ask the other hosts while these tasks stop.
+    if (this.#role === 'host') this.#sendDue(0, () => true)
     this.#flush(atOnce)
   }
 
