@@ -19,7 +19,7 @@ export class Claims {
   readonly waiting: Set<Id> = new Set()
   readonly #parts: ClaimsParts
   /** The keys that are assigned to this member, and the serial at which each claim began. Bound: the keys. */
-  #since = new Map<Id, number>()
+  readonly #since = new Map<Id, number>()
   /** The highest of these serials. */
   #latest = 0
 
@@ -27,19 +27,18 @@ export class Claims {
     this.#parts = parts
   }
 
-  get ids(): Iterable<Id> {
-    return this.#since.keys()
-  }
-
-  /** A key that is no longer among them runs on, until its new owner takes it. */
-  set(ids: Iterable<Id>): void {
+  /** Withdraws the claims that are not kept, and adds those to `ids`. A withdrawn key runs on until its new owner takes it. */
+  set(isKept: (id: Id) => boolean, ids: Iterable<Id> = []): void {
     const { peers, runner, nextSerial } = this.#parts
-    const before = this.#since
     const serial = nextSerial()
-    this.#since = new Map()
-    this.waiting.clear()
+    for (const id of this.#since.keys()) {
+      if (isKept(id)) continue
+      this.#since.delete(id)
+      this.waiting.delete(id)
+    }
     for (const id of ids) {
-      this.#since.set(id, before.get(id) ?? (this.#latest = serial))
+      if (this.#since.has(id)) continue
+      this.#since.set(id, (this.#latest = serial))
       if (!runner.holds(id)) this.waiting.add(id)
     }
     for (const peer of peers.values()) {
@@ -62,11 +61,12 @@ export class Claims {
       .reduce((least, peer) => (peer.isIdle ? least : Math.min(least, peer.answered)), Infinity)
   }
 
-  /** Removes the waiting claims that may start, and returns them. */
-  takeConfirmed(answeredByAll: number): readonly Id[] {
+  /** Removes up to `most` of the waiting claims that may start, and returns them. */
+  takeConfirmed(answeredByAll: number, most: number): readonly Id[] {
     if (answeredByAll === 0 || this.waiting.size === 0) return []
     const refused = new Set(this.#parts.peers.values().flatMap((peer) => peer.refused))
-    const confirmed = [...this.waiting].filter((id) => this.#sinceOf(id) <= answeredByAll && !refused.has(id))
+    const mayStart = (id: Id): boolean => this.#sinceOf(id) <= answeredByAll && !refused.has(id)
+    const confirmed = this.waiting.values().filter(mayStart).take(most).toArray()
     for (const id of confirmed) this.waiting.delete(id)
     return confirmed
   }
@@ -105,7 +105,7 @@ export class Claims {
     if (peer.isIdle) return { round: peer.round, wanted: [], taken: [], ...answer }
     if (this.#latest > peer.round || peer.round === 0) peer.round = serial
     const wanted =
-      this.#latest > peer.answered ? [...this.ids].filter((id) => this.#isOpen(peer, id)) : [...peer.refused]
+      this.#latest > peer.answered ? [...this.#since.keys()].filter((id) => this.#isOpen(peer, id)) : [...peer.refused]
     const taken = this.#takenFrom(peer, answeredByAll)
     peer.toldToStop = new Set(taken)
     return { round: peer.round, wanted, taken, ...answer }

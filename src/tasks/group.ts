@@ -153,7 +153,8 @@ export class Group {
     const hasTime = this.#slice()
     if (!this.#planner.advance(hasTime)) this.wake()
     const answeredByAll = this.#shared.hasMetAll ? this.#claims.answeredByAll : 0
-    for (const id of this.#claims.takeConfirmed(answeredByAll))
+    // Each start wakes the group again, so the rest follows.
+    for (const id of this.#claims.takeConfirmed(answeredByAll, TASKS_PER_SLICE))
       this.#runner.start(id, this.#planner.keysOf(id), this.settings as Settings)
     this.#sendDue(answeredByAll, hasTime)
     this.#warnings.update()

@@ -30,8 +30,6 @@ export class Planner {
   #assignment: Assignment | undefined
   /** The hosts and digests that it was made for. */
   #input: string | undefined
-  /** The assignment that the claims follow. */
-  #claimed: Assignment | undefined
   /** Whether it has ever known all peers' keys. Until then it would claim far too many. */
   #hasHeardAll = false
 
@@ -47,7 +45,7 @@ export class Planner {
 
   /** How many of its keys wait because there is no assignment. */
   get unassigned(): number {
-    return this.#claimed === undefined ? (this.#own?.ids.size ?? 0) : 0
+    return this.#assignment === undefined ? (this.#own?.ids.size ?? 0) : 0
   }
 
   keysOf(id: Id): readonly TaskKey[] {
@@ -119,32 +117,30 @@ export class Planner {
   }
 
   *#assign(hosts: readonly Candidate[], input: string): Job<void> {
+    const { claims, self } = this.#parts
     const assignment = yield* assign(hosts)
+    yield
+    const share = new Set(assignment.shareOf(self))
     yield
     if (this.hostCount < this.minHosts) return
     this.#input = input
     this.#assignment = assignment
-    this.#claim(this.#own && assignment)
+    claims.set((id) => share.has(id), share)
   }
 
   /** A key that this member has dropped stops at once. */
   #adopt(own: OwnKeys | undefined): void {
-    const { runner, peers } = this.#parts
+    const { runner, peers, claims } = this.#parts
     this.#own = own
     runner.keepOnly(own?.byId)
     if (!this.lists.offer(own?.list)) return
-    this.#claim(own && this.#claimed)
+    claims.set((id) => own?.byId.has(id) === true)
+    this.#input = undefined
     for (const peer of peers.values()) peer.isDue ||= peer.session !== undefined
   }
 
   #dropAssignment(): void {
+    if (this.#assignment !== undefined) this.#parts.claims.set(() => false)
     this.#assignment = this.#input = undefined
-    if (this.#claimed !== undefined) this.#claim(undefined)
-  }
-
-  #claim(assignment: Assignment | undefined): void {
-    const { claims, self } = this.#parts
-    this.#claimed = assignment
-    claims.set(assignment?.shareOf(self).filter((id) => this.#own?.byId.has(id)) ?? [])
   }
 }
