@@ -19,6 +19,16 @@ const FILES = {
       await Promise.all([one.leave(), two.leave()])
     }, 60000)
     it('loads the adapter', () => expect(() => require('rollcall/socket.io').createAdapter()).toThrow(RollcallError))
+    it('loads tasks', async () => {
+      const cluster = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 })
+      const { promise, resolve } = Promise.withResolvers()
+      const tasks = require('rollcall/tasks').createTasks(cluster, 'poll', (key) => resolve(key))
+      expect(() => tasks.set('k')).toThrow(RollcallError)
+      tasks.set(['k'])
+      await cluster.start()
+      expect(await promise).toBe('k')
+      await cluster.leave()
+    }, 60000)
     it('loads objects', async () => {
       const cluster = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 })
       const store = { load: async () => ({ state: [] }), save: async () => true, version: async () => undefined }
@@ -80,7 +90,7 @@ describe.each(['jest@29.7.0', 'jest@30.5.2'])('%s', (jest) => {
   const passed = (count) => ({ code: 0, errors: expect.stringMatching(`Tests: +${count} passed`) })
 
   it('needs no flag and no configuration', async () => {
-    expect(await npx(jest, 'members')).toMatchObject(passed(4))
+    expect(await npx(jest, 'members')).toMatchObject(passed(5))
   })
 
   it('loads it in the jsdom environment', async () => {
