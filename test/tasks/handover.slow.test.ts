@@ -235,6 +235,21 @@ describe('Traffic', () => {
     expect(await hosts.observe(urls(4001), 1000)).toEqual(STEADY)
   })
 
+  it('hardly grows, and seeks no relay, when replies are suddenly slow', async () => {
+    async function costAt(latencyMs) {
+      await using hosts = hostsOf({ members: 4, keys: () => undefined, warm: true })
+      const { sim } = hosts
+      await sim.run(5000)
+      sim.network({ latencyMs })
+      for (const host of sim.running) hosts.set(host, urls(2000))
+      await sim.runUntil(() => hosts.spans.length >= 2000)
+      return { bytes: hosts.bytes(), relayProbes: sim.cluster(A).stats().sent.byKind.stream.packets }
+    }
+    const [usual, slow] = [await costAt(1), await costAt(200)]
+    expect(slow.relayProbes).toBe(0)
+    expect(slow.bytes).toBeLessThan(1.25 * usual.bytes)
+  })
+
   it('is none among members without tasks', async () => {
     await using hosts = hostsOf({ keys: () => false })
     await hosts.sim.run(10_000)

@@ -55,7 +55,7 @@ interface Listing {
   /** From its latest event. The member table may already show a successor. */
   claim: Claim
   /** Measured here, since probes are too rare to show the queues of a busy moment. */
-  measured?: { readonly roundTrip: RoundTrip; readonly at: Instant }
+  measured?: { readonly roundTrip: RoundTrip; readonly at: Instant } | undefined
   /** Key: the name of the tasks. Bound: those that this member has opened, as below. */
   readonly transfers: Map<string, Transfer>
   readonly receptions: Map<string, Reception>
@@ -82,6 +82,8 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   /** That of the latest command. */
   #serial = 0
   #isBlocked = false
+  /** How late the latest wake-up was. An ack may wait as long to be read. */
+  #lateMs = 0
 
   constructor(context: LayerContext<TasksEvent>, now: Instant) {
     const streams = context.layer(STREAMS)
@@ -141,10 +143,14 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   onPacket(name: string, now: Instant): void {
     if (this.#timeouts.size === 0) return
     for (const transfer of this.#byPeer.get(name)?.transfers.values() ?? []) {
-      const soon = later(now, this.#timeoutMs(name, now))
-      if (transfer.stall !== undefined && soon < (this.#timeouts.get(transfer) as Instant))
-        this.#timeouts.set(transfer, soon)
+      if (!transfer.takeEarlyRetry()) continue
+      const soon = later(now, this.#timeoutMs(transfer))
+      if (soon < (this.#timeouts.get(transfer) as Instant)) this.#timeouts.set(transfer, soon)
     }
+  }
+
+  onWakeUp(lateMs: number): void {
+    this.#lateMs = Math.min(lateMs, LONGEST_RETRY_MS)
   }
 
   onBackpressure({ isBlocked }: Backpressure): void {
@@ -163,8 +169,9 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   duties(now: Instant): void {
     for (let due = this.#timeouts.takeDue(now); due !== undefined; due = this.#timeouts.takeDue(now)) {
       const peer = this.#claimOf(due)
-      due.onTimeout()
-      due.stall ??= new Stall(this.#timeoutMs(peer.name, now), now)
+      due.onTimeout(now)
+      // A relay doubles the traffic of a peer that is only slow, so the search waits as long as a probe.
+      due.stall ??= new Stall(Math.max(this.#timeoutMs(due), this.#context.settings.probeTimeoutMs / 2), now)
       due.stall.onRetry(now)
       this.#routes.search(peer, due.stall, PART_BYTES, now)
       this.#transmit(due, now, 1)
@@ -204,6 +211,8 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   #send(listing: Listing | undefined, name: string, serial: number, bytes: Uint8Array, now: Instant): void {
     if (listing === undefined) return
     const transfer = new Transfer(listing.number, name, serial, bytes)
+    if (listing.transfers.size === 0 && now - (listing.measured?.at ?? now) > MEASUREMENT_LIFETIME_MS)
+      listing.measured = undefined
     this.#end(listing.transfers.get(name))
     listing.transfers.set(name, transfer)
     this.#restartTimeout(transfer, now)
@@ -269,7 +278,9 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   #onAck({ name, serial, sentAt, next, idleAt, users }: TasksAck, peer: Claim, now: Instant): void {
     const listing = this.#byPeer.get(peer.name)
     if (listing === undefined || sentAt > now) return
-    listing.measured = { roundTrip: withSample(this.#roundTripTo(peer.name, now), now - sentAt), at: now }
+    // A longer one is a stall, which says little about the next.
+    const sampleMs = Math.min(now - sentAt, this.#context.settings.probeTimeoutMs)
+    listing.measured = { roundTrip: withSample(listing.measured?.roundTrip, sampleMs), at: now }
     const transfer = listing.transfers.get(name)
     if (transfer?.serial !== serial) return
     transfer.stall?.end()
@@ -280,26 +291,21 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
       this.#end(transfer)
       return this.#context.emit({ type: 'delivered', name, listing: transfer.listing, serial, idleAt })
     }
-    if (!transfer.onAck(next)) return
+    if (!transfer.onAck(next, sentAt)) return
     this.#restartTimeout(transfer, now)
     this.#transmit(transfer, now)
   }
 
   #restartTimeout(transfer: Transfer, now: Instant): void {
-    const firstMs = this.#timeoutMs(this.#claimOf(transfer).name, now)
-    const waitMs = Math.min(firstMs * (1 << Math.min(transfer.retries, 6)), LONGEST_RETRY_MS)
+    const firstMs = this.#timeoutMs(transfer)
+    const waitMs = Math.min(firstMs * (1 << Math.min(transfer.retries, 7)), Math.max(firstMs, LONGEST_RETRY_MS))
     this.#timeouts.set(transfer, later(now, waitMs))
   }
 
-  #roundTripTo(peer: string, now: Instant): RoundTrip | undefined {
-    const measured = this.#byPeer.get(peer)?.measured
-    const isRecent = measured !== undefined && now - measured.at < MEASUREMENT_LIFETIME_MS
-    return isRecent ? measured.roundTrip : this.#context.members.get(peer)?.roundTrip
-  }
-
-  #timeoutMs(peer: string, now: Instant): number {
-    const roundTrip = this.#roundTripTo(peer, now)
-    return Math.min(LONGEST_RETRY_MS, Math.max(SHORTEST_RETRY_MS, roundTrip === undefined ? 0 : timeoutOf(roundTrip)))
+  #timeoutMs({ listing }: Transfer): number {
+    const { claim, measured } = this.#byNumber.get(listing) as Listing
+    const roundTrip = measured?.roundTrip ?? this.#context.members.get(claim.name)?.roundTrip
+    return Math.max(SHORTEST_RETRY_MS, 2 * this.#lateMs, roundTrip === undefined ? 0 : timeoutOf(roundTrip))
   }
 
   #claimOf({ listing }: Transfer): Claim {

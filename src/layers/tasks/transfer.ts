@@ -2,6 +2,8 @@
 import type { Stall } from '../routes/stall.ts'
 import { PART_BYTES, type TasksPart } from './codec.ts'
 
+const EARLY_RETRY_AFTER = 3
+
 /** The sender's end: a window of parts, which goes back to the first missing one at a timeout. */
 export class Transfer {
   readonly listing: number
@@ -14,6 +16,9 @@ export class Transfer {
   readonly #bytes: Uint8Array
   #acknowledged = 0
   #sent = 0
+  /** When it first went back since the last progress, and how far it had come. */
+  #rewind = { at: 0, sent: 0 }
+  #hasRetriedEarly = false
 
   constructor(listing: number, name: string, serial: number, bytes: Uint8Array) {
     this.listing = listing
@@ -32,16 +37,23 @@ export class Transfer {
   }
 
   /** Returns whether it is progress. `next` falls if the receiver has removed this member, and forgotten the parts. */
-  onAck(next: number): boolean {
+  onAck(next: number, sentAt: number): boolean {
     const isProgress = next > this.#acknowledged
     this.#acknowledged = next
-    this.#sent = Math.max(this.#sent, next)
+    // The ack of an earlier part shows that the timeout was too short, and that the others are on their way.
+    this.#sent = Math.max(this.#sent, next, isProgress && sentAt < this.#rewind.at ? this.#rewind.sent : 0)
     if (isProgress) this.retries = 0
     return isProgress
   }
 
-  onTimeout(): void {
-    this.retries++
+  /** True once, when its backoff has grown. More would flood a peer that is busy, and so sends much. */
+  takeEarlyRetry(): boolean {
+    if (this.retries < EARLY_RETRY_AFTER || this.#hasRetriedEarly) return false
+    return (this.#hasRetriedEarly = true)
+  }
+
+  onTimeout(now: number): void {
+    if (this.retries++ === 0) this.#rewind = { at: Math.floor(now), sent: this.#sent }
     this.#sent = this.#acknowledged
   }
 }
