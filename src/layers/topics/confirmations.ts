@@ -35,6 +35,8 @@ export class Confirmations {
   readonly #context: ConfirmationsContext
   /** Key: topic. Bound: the service's own calls. */
   readonly #topics = new Map<string, Waiting>()
+  /** The topics whose further calls all fail until the next answer, and so need only one batch. Bound: the same. */
+  readonly #dropping = new Set<string>()
   #count = 0
 
   constructor(context: ConfirmationsContext) {
@@ -44,7 +46,8 @@ export class Confirmations {
   /** Whether a message of that size would join the topic's latest batch. */
   continuesBatch(topic: string, bytes: number): boolean {
     const held = this.#topics.get(topic)?.latest.bytes ?? Infinity
-    return held + bytes <= PUBLISH_WINDOW || (this.#count >= BATCHES_LIMIT && held < Infinity)
+    if (held === Infinity) return false
+    return held + bytes <= PUBLISH_WINDOW || this.#count >= BATCHES_LIMIT || this.#dropping.has(topic)
   }
 
   /** For a message that has been posted. Rejects if a subscriber's queue had no room for it. */
@@ -66,13 +69,15 @@ export class Confirmations {
   }
 
   /** A queue has begun to drop messages, which must not share the outcome of those before. */
-  onOverflow(): void {
+  onOverflow(topic: string | undefined): void {
+    if (topic !== undefined) this.#dropping.add(topic)
     for (const { latest } of this.#topics.values()) latest.bytes = Infinity
   }
 
   onMissed(name: string, missed: readonly Missed[]): void {
     for (const { topic, first, last } of missed) {
       const error = overflowError(name, topic)
+      this.#dropping.delete(topic)
       for (const batch of this.#topics.get(topic)?.batches.toArray() ?? []) {
         if (batch.last < first || batch.first > last) continue
         batch.error ??= error
@@ -84,6 +89,7 @@ export class Confirmations {
   /** Settles the calls up to that position. Later ones have crossed the layer's answer, which is then asked for again. */
   onDrained(topic: string, position: number): void {
     const waiting = this.#topics.get(topic)
+    this.#dropping.delete(topic)
     if (waiting === undefined) return
     const { batches, latest } = waiting
     while (batches.size > 0 && (batches.first as Batch).last <= position) this.#settle(batches.shift() as Batch)
