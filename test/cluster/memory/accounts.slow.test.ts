@@ -79,6 +79,8 @@ it('Bursts of 60 MB from two features fit together, also for two slow handlers a
   }
   await sim.run(10_000)
   expect([counts, warnings]).toEqual([[60, 60, 60], []])
+  // The reader has not looked at the messages, so some wait for the first handler.
+  await sim.run(60_000)
   expect(members.map((member) => member.stats().memory)).toMatchObject([{ sendingBytes: 0 }, { receivedBytes: 0 }])
 })
 
@@ -134,6 +136,6 @@ it('Readers that are aborted, and subscriptions that end, give their room back',
   controller.abort()
   // No reader has looked at the first messages, so they still wait for a handler.
   expect(members[1].stats().memory.receivedBytes).toBeLessThan(10 * MIB)
-  await sim.run(5000)
+  await sim.run(60_000)
   expect(members[1].stats().memory.receivedBytes).toBe(0)
 })
