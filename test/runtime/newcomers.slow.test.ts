@@ -108,6 +108,17 @@ it('A newcomer that has been joined while it looks up its seeds does not pass fo
   expect((await started(sim, THIRD)).listed).toEqual(expect.arrayContaining(running))
 })
 
+it.each([FIRST, SECOND, THIRD])('Newcomers list %s, which runs alone and has joined nobody', async (running) => {
+  const hosts = [FIRST, SECOND, THIRD]
+  const newcomers = hosts.filter((name) => name !== running)
+  const sim = simulation(hosts, () => ({ seeds: hosts }))
+  for (const name of newcomers) sim.crash(name)
+  expect(await started(sim, running)).toMatchObject({ joined: false })
+  sim.on('packet', ({ from }) => (from === running ? { delayMs: 5 } : undefined))
+  for (const name of newcomers) sim.restart(name)
+  for (const name of newcomers) expect((await started(sim, name)).listed).toContain(running)
+})
+
 it('Newcomers that discover each other by multicast list the running members too', async () => {
   const running = podNames(2)
   for (let seed = 1; seed <= 8; seed++) {

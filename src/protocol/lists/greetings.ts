@@ -17,7 +17,7 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { hexDigits } from '../tools/random.ts'
 import {
-  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Life, type Nonce, type Purpose, sameAddress, type Sequence, type Update,
+  type Address, addressText, type Claim, type Digest, type Incarnation, type Instance, type Instant, later, type Life, type Nonce, type Purpose, sameAddress, type Sequence, type Update,
 } from '../types.ts'
 import { ComparisonClient } from './comparison-client.ts'
 import { ListClient } from './list-client.ts'
@@ -73,6 +73,8 @@ interface Reply extends Pick<Challenge, 'cookie' | 'digest'> {
   /** The instance that was listed under that name. */
   readonly listed: Instance | undefined
   readonly hasJoined: boolean
+  /** The sender's. It begins at the wall clock, so the oldest process has the lowest. */
+  readonly incarnation: Incarnation
   /** Since the first hello. */
   readonly tookMs: number
 }
@@ -244,7 +246,7 @@ export class Greetings {
       }
       greeting.state = 'answered'
       const listed = this.#parts.members.get(sender)?.shown?.instance
-      greeting.reply = { sender, listed, cookie: message.cookie, digest: message.digest, hasJoined: saysJoined(message), tookMs: now - greeting.begunAt }
+      greeting.reply = { sender, listed, cookie: message.cookie, digest: message.digest, hasJoined: saysJoined(message), incarnation: life.incarnation, tookMs: now - greeting.begunAt }
       if (!this.isSettled && greeting.purpose === 'join') {
         this.#onFirstListOffered(greeting, now)
         return true
@@ -510,8 +512,12 @@ export class Greetings {
   }
 }
 
-/** Sources that fail take turns. A joined one comes first, and then the longest list. Names break ties, so that a cold start forms one group. */
+/**
+ * Sources that fail take turns. A joined one comes first, then the longest list, then the oldest process, which may have been
+ * running alone. Names break ties, so that a cold start forms one group.
+ */
 function compareSources(first: Greeting, second: Greeting): number {
   const [one, other] = [first.reply as Reply, second.reply as Reply]
-  return first.failures - second.failures || Number(other.hasJoined) - Number(one.hasJoined) || other.digest.count - one.digest.count || compareNames(one.sender, other.sender)
+  return first.failures - second.failures || Number(other.hasJoined) - Number(one.hasJoined) || other.digest.count - one.digest.count
+    || one.incarnation - other.incarnation || compareNames(one.sender, other.sender)
 }
