@@ -1,6 +1,6 @@
 /**
- * What a join and a leave cost a host of tasks: `npm run bench -- tasks`. Each measured host has a process of its own,
- * and all others share one.
+ * What a join and a leave cost a host of tasks: `npm run bench -- tasks`. One host and the newcomer have processes of their
+ * own, and all others share one. That one answers late, so the figures of the two include needless retransmissions.
  *
  * --hosts N     Default: 50.
  * --keys N      Default: 20,000.
@@ -38,6 +38,8 @@ async function prepare({ rollcall, cluster, state }, count, others) {
     cluster,
     ...others.map((options) => new rollcall.Cluster({ ...options, seeds: cluster.self.address })),
   ]
+  // The shared process is overloaded by design.
+  for (const each of clusters) each.on('warning', () => {})
   for (const other of clusters.slice(1)) await other.start({ required: true })
   const task = (_, { signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve))
   state.host = () => clusters.forEach((each) => createTasks(each, 'poll', task).set(keys))
@@ -98,26 +100,33 @@ const resident = await start([crowd.address])
 await Promise.all([host(crowd), host(resident)])
 await settled(crowd, HOSTS - 1)
 
-const rows = { 'Another host joins': [], 'Another host leaves': [], 'Its first set()': [], 'Its own leave': [] }
+const rows = new Map()
+async function record(title, member, hosts = 1) {
+  const { cpuMs, longestStepMs } = await measure(member)
+  rows.getOrInsert(title, []).push({ cpuMs: cpuMs / hosts, longestStepMs })
+}
+
 for (let round = 0; round < ROUNDS; round++) {
-  await measure(resident)
+  await Promise.all([measure(resident), measure(crowd)])
   const visitor = await start([crowd.address])
   await measure(visitor)
   await host(visitor)
   await settled(crowd, HOSTS)
-  rows['Another host joins'].push(await measure(resident))
-  rows['Its first set()'].push(await measure(visitor))
+  await record('A join, for each host in the shared process', crowd, HOSTS - 2)
+  await record('A join, for the host with its own', resident)
+  await record("The newcomer's first set()", visitor)
   await visitor.run(({ cluster }) => cluster.leave())
-  rows['Its own leave'].push(await measure(visitor))
+  await record('Its whole leave', visitor)
   await settled(crowd, HOSTS - 1)
-  rows['Another host leaves'].push(await measure(resident))
+  await record('A leave, for each host in the shared process', crowd, HOSTS - 2)
+  await record('A leave, for the host with its own', resident)
   await visitor.kill()
 }
 await Promise.all([crowd.kill(), resident.kill()])
 
 console.log(`${HOSTS} hosts and ${KEYS} keys, in ms of one host's CPU time. The target is ${TARGET_MS}.\n`)
 printHeader('Change', 'Median', 'Most', 'Longest block')
-for (const [title, rounds] of Object.entries(rows)) {
+for (const [title, rounds] of rows) {
   const costs = rounds.map(({ cpuMs }) => cpuMs)
   printRow(title, median(costs), Math.max(...costs), Math.max(...rounds.map(({ longestStepMs }) => longestStepMs)))
 }
