@@ -96,7 +96,8 @@ const COLUMNS = [
     call: async ({ cluster, target }) => worksIf(await cluster.method('echo').call(target.self.name, true)),
     ask: async ({ cluster, target }) => worksIf(await cluster.ask(target.self.name, true, { local: true })),
     async askAll({ cluster, target, heard, later }) {
-      await Promise.all([cluster.askAll('hello').next(), later])
+      // A leave does not await its replies, so reading may throw after the request was accepted.
+      await Promise.allSettled([cluster.askAll('hello').next(), later])
       return worksIf(target === cluster || heard.includes('hello'))
     },
   },
