@@ -1,6 +1,6 @@
 /**
- * The limit for topics on a 1,500-byte path: lines of text in full datagrams over `node:dgram`, encrypted for each subscriber as
- * rollcall does it. Nothing is resent or reordered; a window keeps the receive buffers from overflowing.
+ * A baseline for topics on a 1,500-byte path: lines of text in full datagrams over `node:dgram`, each encrypted for each
+ * subscriber. Nothing is resent or reordered; a window keeps the receive buffers from overflowing.
  */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
