@@ -113,6 +113,12 @@ describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
     await expect(left).rejects.toMatchObject(dropped('ROLLCALL_STATE'))
   })
 
+  it('fails the disposal that has begun it, but not one after its end', async () => {
+    const { sim, worker } = await startBehind(setup, [subscribe, publish], 0)
+    const dispose = () => sim.settle(outcomeOf(worker[Symbol.asyncDispose]()))
+    expect([await dispose(), await dispose()]).toEqual(['ROLLCALL_TIMEOUT', undefined])
+  })
+
   it('resolves after a close() that has dropped a backlog', async () => {
     const { sim, worker, leave } = await startBehind(setup, [subscribe, publish])
     await sim.settle(worker.close())
