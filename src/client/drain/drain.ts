@@ -164,6 +164,8 @@ export class Drain {
 
   onFence(name: string, isLast: boolean): void {
     this.#fences.onFence(name, isLast)
+    // That peer may have removed this member meanwhile, and forgotten the refusal.
+    if (!isLast && this.#phase === 'closing') this.#refuseSends([name])
     this.#work.changed()
   }
 
@@ -224,7 +226,7 @@ export class Drain {
     if (this.#isOver) return
     if (this.#needsDrain(host)) {
       this.#phase = 'fencing'
-      this.#fences.awaitFirst(this.#peers)
+      this.#fences.begin(this.#peers)
       host.onDrain()
       this.#postDrain(this.#workLeftMs)
       if (!this.#deadline.isFixed) this.#work.onFinished = this.#onFinished

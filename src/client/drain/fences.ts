@@ -5,13 +5,14 @@
  * cannot hold the leave open. The last says that its `send()` to this member returns false from now on.
  */
 import type { Surroundings } from '../../surroundings.ts'
+import { HANDLER_MS } from './deadline.ts'
 
 /** How long fences are awaited from peers that send nothing. */
 const PATIENCE_MS = 1000
 
 export class Fences {
   readonly #clock: Pick<Surroundings, 'now'>
-  /** Names. Bound: the members, for all four. */
+  /** Names. Bound: the members, for all five. */
   readonly #awaited = new Set<string>()
   /** Their first fence has arrived. */
   readonly #fenced = new Set<string>()
@@ -19,6 +20,9 @@ export class Fences {
   readonly #silent = new Set<string>()
   /** They have been asked for the last fence, and it has not arrived. */
   readonly #sending = new Set<string>()
+  /** They have been listed since the drain began. The first fence of any other peer may have come too early, or been lost. */
+  readonly #listed = new Set<string>()
+  #beganAt = 0
   #heardAt = 0
 
   constructor(clock: Pick<Surroundings, 'now'>) {
@@ -30,12 +34,19 @@ export class Fences {
     return this.#awaited.size === 0 ? -Infinity : this.#heardAt + PATIENCE_MS
   }
 
+  /** A fence that may never come is assumed after a while, or its sender's messages would extend the leave for ever. */
   hasFirst(name: string): boolean {
-    return this.#fenced.has(name)
+    return this.#fenced.has(name) || (!this.#listed.has(name) && this.#clock.now() >= this.#beganAt + HANDLER_MS)
   }
 
   lacksLast(name: string): boolean {
     return this.#sending.has(name)
+  }
+
+  begin(names: readonly string[]): void {
+    this.#beganAt = this.#clock.now()
+    for (const name of names) this.#listed.add(name)
+    this.awaitFirst(names)
   }
 
   awaitFirst(names: readonly string[]): void {
@@ -57,7 +68,8 @@ export class Fences {
   /** The fence of a peer with a backlog comes behind all of that. */
   onProgress(name: string): void {
     if (this.#silent.delete(name) && this.#sending.has(name)) this.#awaited.add(name)
-    if (this.#awaited.has(name)) this.#heardAt = this.#clock.now()
+    const isDue = this.#sending.has(name) || !this.hasFirst(name)
+    if (isDue && this.#awaited.has(name)) this.#heardAt = this.#clock.now()
   }
 
   onFence(name: string, isLast: boolean): void {
@@ -67,6 +79,6 @@ export class Fences {
   }
 
   forget(name: string): void {
-    for (const names of [this.#awaited, this.#fenced, this.#silent, this.#sending]) names.delete(name)
+    for (const names of [this.#awaited, this.#fenced, this.#silent, this.#sending, this.#listed]) names.delete(name)
   }
 }

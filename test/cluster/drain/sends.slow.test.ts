@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { answersNode } from '../../sim/node/hosts.ts'
 import { podName } from '../../ordinary.ts'
 import { warningsOf } from '../../support/members.ts'
-import { range, SAMPLED_SETUPS, SMALL_SETUPS, startWorkers } from './support.ts'
+import { range, SAMPLED_SETUPS, SMALL_SETUPS, startWorkers, storyOf } from './support.ts'
 
 answersNode()
 
@@ -109,6 +109,35 @@ describe.each(SMALL_SETUPS)('A leaver (thread: $thread)', (setup) => {
     sim.at(sim.now + 1400, () => dispatch(caller, 20))
     await stop()
     expectAllDone()
+  })
+
+  it('refuses again a peer that has removed it meanwhile', async () => {
+    const { sim, names, caller, worker } = await startJobs(setup, 500, loop)
+    const story = storyOf(caller, names[1])
+    for (const job of range(60)) caller.send(names[1], job)
+    await sim.run(100)
+    const left = worker.leave()
+    await sim.run(100)
+    // These keep it busy after the refusal.
+    for (const job of range(60)) caller.send(names[1], job)
+    await sim.run(31_000)
+    sim.pause(names[1], 6000)
+    await sim.run(9000)
+    expect([story, caller.send(names[1], 'job')]).toEqual([['leaving', 'failed', 'join'], false])
+    await sim.settle(left)
+  })
+
+  it('ends beside a steady sender that it has removed, and listed again', async () => {
+    const { sim, names, members, worker, caller, stop } = await startJobs(setup, 300)
+    const story = storyOf(worker, names[2])
+    worker.topic('rows').subscribe(() => sleepIn(sim, 500), { concurrency: 1 })
+    await sim.run(500)
+    for (const row of range(40)) void caller.topic('rows').publish(row)
+    await sim.run(100)
+    sim.at(sim.now + 500, () => sim.pause(names[2], 12_000))
+    for (const index of range(900)) sim.at(sim.now + 14_000 + index * 50, () => members[2].send(names[1], index))
+    expect(await stop()).toBeLessThan(21_000)
+    expect(story).toEqual(['failed', 'join'])
   })
 
   it.each([1, 2500])('leaves its successor no refusal that takes %i ms to arrive', async (latencyMs) => {
