@@ -36,7 +36,7 @@ it('The guide to property tests shows the failure that its test prints, and the 
   // The guide's prose relies on these.
   expect(printed).toMatch(/no request fails[^]*bridged by m\d[^]*is called with/)
   expect(printed).toMatch(/The requests [^]*m1: GET .* 502 [^]*The last events/)
-  expect(printed).toMatch(/m1: join m0 \(also m2, until 2 ms\)[^]*cut m1 -> m2[^]*m1: TCP connect to m2:8080 stalls/)
+  expect(printed).toMatch(/m1: join m0 \(also m2, until 3 ms\)[^]*cut m1 -> m2[^]*m1: TCP connect to m2:8080 stalls/)
   expect(printed).not.toContain(': leave ')
   const parts = printed
     .replaceAll(/^ {2}/gm, '')

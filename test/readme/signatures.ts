@@ -16,6 +16,7 @@ const ENTRIES = [
   'rollcall',
   'rollcall/socket.io',
   'rollcall/objects',
+  'rollcall/tasks',
   'rollcall/sim',
   'rollcall/sim/arbitraries',
   'rollcall/sim/backends',

@@ -89,8 +89,8 @@ describe.each([5, 6, 7])('With TypeScript %i', (version) => {
 
   it.each([{ noEmit: true }, { emitDeclarationOnly: true, declaration: true }, { outDir: null }])(
     'a project with %j runs as under its tsx',
-    async (only) => {
-      const options = { module: 'commonjs', importHelpers: true, ...only }
+    async (checking) => {
+      const options = { module: 'commonjs', importHelpers: true, ...checking }
       const main = `import http from 'node:http'
         import('only-esm').then(({ answer }) => console.log(typeof http.createServer, answer))`
       const { files } = PROJECTS['import() in CommonJS under nodenext']
