@@ -53,7 +53,6 @@ export class Segmenter<Message extends ChannelMessage> {
   /** The message of which a part has been cut, and how much. */
   #current: Message | undefined
   #offset = 0
-  #hasLong = false
   #slab: ArrayBuffer | undefined
   #slabOffset = 0
   /** Full slabs whose payloads have all been acknowledged. Bound: the sender's window, and only during a backlog. */
@@ -73,18 +72,12 @@ export class Segmenter<Message extends ChannelMessage> {
     return this.#bytes <= this.#capacity
   }
 
-  /** Whether a message that fills a segment has been queued since the queue was last empty. */
-  get hasLong(): boolean {
-    return this.#hasLong
-  }
-
   /** Whether more messages could share a datagram with what is queued, without delaying the end of a long one. */
   isWorthHolding(segments: number): boolean {
     return Math.max(this.#bytes, this.#offset) < segments * this.#capacity
   }
 
   push(message: Message): void {
-    this.#hasLong = (this.#hasLong && !this.isEmpty) || message.data.length >= this.#capacity
     this.#queue.push(message)
   }
 

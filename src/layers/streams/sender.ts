@@ -319,8 +319,8 @@ export class Sender<Message extends ChannelMessage> {
 
   #mayHold(batchUntil: Instant, now: Instant): boolean {
     if (this.#datagramsInFlight < BATCH_FROM || now >= batchUntil) return false
-    // A longer run saves no slices, so it is not worth delaying a message that is a run already.
-    return this.#segmenter.isWorthHolding(this.#isSliced && this.#segmenter.hasLong ? 1 : this.runSegments)
+    // A longer run saves no slices, and waiting for one would cost concurrent calls more than it saves.
+    return this.#segmenter.isWorthHolding(this.#isSliced ? 1 : this.runLength.segments)
   }
 
   /** Cuts as many segments as one packet and the windows allow. */
