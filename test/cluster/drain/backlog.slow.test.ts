@@ -157,6 +157,41 @@ describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
     expect(tookMs).toBeLessThan(8000)
   })
 
+  /** The caller publishes 60 rows, and the worker's subscriber has a concurrency of 1. */
+  async function startRows(handle) {
+    const world = await startWorkers(setup)
+    const { sim, caller, worker } = world
+    worker.topic('rows').subscribe((row) => handle(world, row), { concurrency: 1 })
+    await sim.run(500)
+    const publishAll = async () => {
+      for (const row of range(60)) await Promise.all([caller.topic('rows').publish(row), sleepIn(sim, 100)])
+    }
+    return { ...world, published: publishAll() }
+  }
+
+  it('is short beside a subscriber whose few messages take a second each', async () => {
+    let saved = 0
+    const { sim, published, stop } = await startRows(({ sim }) => sleepIn(sim, 1000).then(() => saved++))
+    await sim.settle(published, { withinMs: 120_000 })
+    expect(await stop()).toBeLessThan(7500)
+    expect(saved).toBe(60)
+  })
+
+  it.each([
+    ['a method', 19_000, ({ worker, names }) => worker.method('follow').call(names[0], 1, { timeoutMs: 60_000 })],
+    ['a request that the cluster does not see', 30_000, ({ caller }) => caller.topic('rows').publish('follow-up')],
+  ])('is not held up by a subscriber that awaits its publisher in %s', async (_title, mostMs, followUp) => {
+    let saved = 0
+    const { sim, caller } = await startRows(async (world, row) => {
+      if (row === 'follow-up') return
+      await sleepIn(world.sim, 300).then(() => followUp(world))
+      saved++
+    })
+    caller.method('follow').handle(() => caller.topic('rows').publish('follow-up'))
+    await sim.run(mostMs)
+    expect(saved).toBe(60)
+  })
+
   it.each([
     ['equal calls', () => 50],
     ['one slow call in ten', (number) => (number % 10 === 0 ? 410 : 10)],
