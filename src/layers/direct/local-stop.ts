@@ -32,6 +32,10 @@ export class LocalStop implements Entry {
     this.#feed = parts.intake.inbox.feed(SHARED_TURN, { hasNext, next: () => this.#next() })
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
   /** During a stop, a leave waits for the queue that has caused it. */
   get ticket(): Ticket | undefined {
     return this.#isStopped ? undefined : this.#waiting.first?.ticket

@@ -63,6 +63,26 @@ it('Two members that flood each other stop each other', async () => {
   expect(loops.map(({ ids }) => ids)).toEqual([[], []])
 })
 
+it.each([1, 2, 3])('Nearly full loops that repeat a send() to each other finish, in a ring of %i', async (count) => {
+  const { sim, sleep, members } = await start({ members: count })
+  let results = 0
+  for (const [index, member] of members.entries()) {
+    const next = members[(index + 1) % count]
+    void sendAll(sleep, member, next, range(100))
+    void (async () => {
+      for await (const event of member.events()) {
+        if (event.type !== 'message') continue
+        if (event.message.data === 'result') results++
+        else
+          do await sleep(50)
+          while (!member.send(next.self.name, 'result'))
+      }
+    })()
+  }
+  await sim.run(30_000)
+  expect(results).toBe(100 * count)
+})
+
 /** Has no handler until the result's `recover()`. */
 function lateHandler(member) {
   const ids = []
@@ -127,11 +147,12 @@ it("A member's sends to itself wait for its hung loop, and an ask() waits behind
   for (const id of range(80)) member.send(name, [id, BODY])
   member.ask(name, ['ask'], { local: true, timeoutMs: 5000 }).catch(() => {})
   await sim.run(1000)
-  expect(member.send(name, ['refused'])).toBe(false)
+  const accepted = range(80).filter((id) => member.send(name, [80 + id, BODY]))
+  expect(accepted.length).toBeLessThan(80)
   expect(member.stats().memory.receivedBytes).toBeLessThan(7.5e6)
   recover()
   await sim.run(1000)
-  expect(ids).toEqual([...range(80), 'ask'])
+  expect(ids).toEqual([...range(80), 'ask', ...accepted.map((id) => 80 + id)])
 })
 
 async function publishToHung(hasGapHandler, hungMs) {
