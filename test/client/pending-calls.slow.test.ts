@@ -20,7 +20,8 @@ function modelledHeap(limitBytes, ownBytes) {
     if (2 * read().usedBytes > heap.leftBytes + limitBytes)
       Object.assign(heap, { garbageBytes: 0, leftBytes: heap.liveBytes })
   }
-  const calls = new PendingCalls({ now: () => 0, heap: read })
+  const clock = { now: 0 }
+  const calls = new PendingCalls({ now: () => clock.now, heap: read })
   const open = []
   /** Returns whether the call has begun. */
   function begin(estimate, heldBytes) {
@@ -37,7 +38,13 @@ function modelledHeap(limitBytes, ownBytes) {
       heap.garbageBytes += heldBytes
     }
   }
-  return { heap, allocate, begin, end }
+  /** As {@link begin}, for a message that waits for up to a minute. */
+  function wait(estimate, heldBytes) {
+    for (const until = clock.now + 60_000; clock.now < until; clock.now += 1000)
+      if (begin(estimate, heldBytes)) return true
+    return false
+  }
+  return { heap, clock, allocate, begin, wait, end }
 }
 
 const heaps = fc.record({
@@ -50,8 +57,8 @@ const estimates = fc.oneof(fc.constant(1040), fc.integer({ min: 1040, max: 100_0
 it('Hung calls never exhaust a heap that has room for 40 of them, whatever each holds beyond its message', async () => {
   const property = fc.property(heaps, estimates, fc.integer({ min: 40, max: 2000 }), (setup, estimate, fitting) => {
     const { limitBytes, ownShare } = setup
-    const { heap, begin } = modelledHeap(limitBytes, limitBytes * ownShare)
-    while (heap.peakBytes < limitBytes && begin(estimate, (limitBytes * (1 - ownShare)) / fitting));
+    const { heap, wait } = modelledHeap(limitBytes, limitBytes * ownShare)
+    while (heap.peakBytes < limitBytes && wait(estimate, (limitBytes * (1 - ownShare)) / fitting));
     expect(heap.peakBytes).toBeLessThan(limitBytes)
   })
   await fc.assert(property)
@@ -60,12 +67,13 @@ it('Hung calls never exhaust a heap that has room for 40 of them, whatever each 
 it('Nor do calls that end more slowly than they begin', async () => {
   const paces = fc.record({ fitting: fc.integer({ min: 100, max: 1000 }), ending: fc.integer({ min: 1, max: 9 }) })
   const property = fc.property(heaps, estimates, paces, ({ limitBytes, ownShare }, estimate, { fitting, ending }) => {
-    const { heap, begin, end } = modelledHeap(limitBytes, limitBytes * ownShare)
-    for (let round = 0; round < 1200 && heap.peakBytes < limitBytes; round++, end(ending))
+    const { heap, clock, begin, end } = modelledHeap(limitBytes, limitBytes * ownShare)
+    for (let round = 0; round < 1200 && heap.peakBytes < limitBytes; round++, clock.now += 100, end(ending))
       for (let call = 0; call < 10; call++) begin(estimate, (limitBytes * (1 - ownShare)) / fitting)
     expect(heap.peakBytes).toBeLessThan(limitBytes)
   })
-  await fc.assert(property, { numRuns: 40 })
+  const creeping = [{ limitBytes: 256 * MIB, ownShare: 0.05 }, 1040, { fitting: 100, ending: 9 }] as const
+  await fc.assert(property, { numRuns: 40, examples: [[...creeping]] })
 })
 
 it("A batch that needs under half of the free heap fills, whenever the service's own data has loaded", async () => {
@@ -83,4 +91,33 @@ it("A batch that needs under half of the free heap fills, whenever the service's
     expect(begun).toBe(size)
   })
   await fc.assert(property)
+})
+
+it('A batch of light calls fills beside a cache that fills as gradually', async () => {
+  const batches = fc.record({ size: fc.integer({ min: 100, max: 1000 }), percent: fc.integer({ min: 50, max: 72 }) })
+  const property = fc.property(heaps, batches, ({ limitBytes }, { size, percent }) => {
+    const { allocate, wait } = modelledHeap(limitBytes, 0)
+    let begun = 0
+    for (let index = 0; index < 2 * size; index++) {
+      if (index < size) allocate((limitBytes * percent) / 100 / size)
+      if (wait(1040, 1040)) begun++
+    }
+    expect(begun).toBe(2 * size)
+  })
+  await fc.assert(property)
+})
+
+it('Long polls that come and go are all taken while a cache fills', async () => {
+  const loads = fc.record({ polls: fc.integer({ min: 100, max: 500 }), percent: fc.integer({ min: 50, max: 85 }) })
+  const property = fc.property(heaps, loads, ({ limitBytes }, { polls, percent }) => {
+    const { allocate, begin, end } = modelledHeap(limitBytes, 0)
+    let refused = 0
+    for (let round = 0; round < 100; round++) {
+      if (round >= 3) end(polls)
+      allocate((limitBytes * percent) / 100 / 100)
+      for (let call = 0; call < polls; call++) if (!begin(1040, 1040)) refused++
+    }
+    expect(refused).toBe(0)
+  })
+  await fc.assert(property, { numRuns: 40 })
 })

@@ -17,7 +17,10 @@ export class HeapGrowth {
   #baseBytes = Infinity
   /** The most that it has grown between two readings since then. */
   #jumpBytes = 0
+  /** What it has grown while their number rose, less the share of those that have ended. */
+  #piledBytes = 0
   /** Of the latest reading. */
+  #heldBytes = 0
   #totalBytes = Infinity
   #position = -1
 
@@ -25,23 +28,29 @@ export class HeapGrowth {
     return this.#totalBytes - this.#baseBytes
   }
 
-  /** Calls grow the process step by step. So the largest jump counts as the service's own data, such as a cache that has loaded. */
+  /** Calls grow the process step by step, as they pile up. The rest counts as the service's own data, such as a cache. */
   get bytesOfCalls(): number {
-    return this.bytes - this.#jumpBytes
+    return Math.min(this.bytes - this.#jumpBytes, this.#piledBytes)
   }
 
-  /** `position` is the estimate of all calls that have ever begun. */
-  onReading({ usedBytes, limitBytes, totalBytes }: HeapUse, position: number): void {
+  /** `position` is the estimate of all calls that have ever begun, and `heldBytes` that of the pending ones. */
+  onReading({ usedBytes, limitBytes, totalBytes }: HeapUse, position: number, heldBytes: number): void {
     const grownBytes = totalBytes - this.#totalBytes
     const begunBytes = position - this.#position
     this.#jumpBytes = totalBytes <= this.#baseBytes ? 0 : Math.max(this.#jumpBytes, grownBytes)
+    if (totalBytes <= this.#baseBytes) this.#piledBytes = 0
+    else if (heldBytes < this.#heldBytes) this.#piledBytes *= heldBytes / this.#heldBytes
+    else this.#piledBytes += Math.max(0, grownBytes)
     this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
     if (begunBytes > 0 && this.#position >= 0) {
-      const safeBytes = grownBytes > 0 ? (begunBytes * STEP_SHARE * (limitBytes - usedBytes)) / grownBytes : Infinity
+      // A step is counted net of the calls that end meanwhile.
+      const addedBytes = heldBytes > this.#heldBytes ? heldBytes - this.#heldBytes : begunBytes
+      const safeBytes = grownBytes > 0 ? (addedBytes * STEP_SHARE * (limitBytes - usedBytes)) / grownBytes : Infinity
       this.stepBytes = Math.max(1, Math.min(STEP_BYTES, 2 * this.stepBytes, safeBytes))
     }
     this.#totalBytes = totalBytes
     this.#position = position
+    this.#heldBytes = heldBytes
   }
 
   /** The calls hold next to nothing, so the growth so far is not theirs. */

@@ -6,6 +6,7 @@
  */
 import type { Surroundings } from '../../surroundings.ts'
 import { HeapGrowth, LEAST_BYTES, STEP_BYTES } from './heap-growth.ts'
+import { HeapTrials } from './heap-trials.ts'
 
 const MIB = 1024 * 1024
 
@@ -31,6 +32,7 @@ export interface PendingCall {
 export class PendingCalls {
   readonly #surroundings: Pick<Surroundings, 'now' | 'heap'>
   readonly #growth = new HeapGrowth()
+  readonly #trials = new HeapTrials()
   #position = 0
   #bytes = 0
   /** A call may begin below this, without a look at the heap. So one that ends always makes room for another. */
@@ -70,7 +72,7 @@ export class PendingCalls {
     if (youngerBytes > 0 || !this.#isRefusing || this.#surroundings.now() < this.#backlogAt + BACKLOG_MS) return
     this.#droppedPosition = this.#position
     this.#heldBytes = 0
-    this.#growth.reset()
+    this.#forgetGrowth()
   }
 
   #remove(call: PendingCall): void {
@@ -79,7 +81,12 @@ export class PendingCalls {
     call.bytes = 0
     const { stepBytes } = this.#growth
     this.#allowedBytes = Math.max(LEAST_BYTES, Math.min(this.#allowedBytes, this.#bytes + stepBytes))
-    if (this.#heldBytes < Math.max(LEAST_BYTES, stepBytes)) this.#growth.reset()
+    if (this.#heldBytes < Math.max(LEAST_BYTES, stepBytes)) this.#forgetGrowth()
+  }
+
+  #forgetGrowth(): void {
+    this.#growth.reset()
+    this.#trials.reset()
   }
 
   #mayGrow(): boolean {
@@ -87,8 +94,10 @@ export class PendingCalls {
     if (heap === undefined) return this.#heldBytes < GROWTH_BYTES
     const { usedBytes, limitBytes } = heap
     const growth = this.#growth
-    growth.onReading(heap, this.#position)
+    growth.onReading(heap, this.#position, this.#heldBytes)
     if (growth.bytes > GROWTH_BYTES && this.#heldBytes > GROWTH_BYTES / 4) return false
-    return usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < limitBytes - usedBytes
+    if (usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < limitBytes - usedBytes) return true
+    // If their messages explain a quarter of the growth, there is little doubt.
+    return this.#heldBytes < growth.bytes / 4 && this.#trials.allows(heap, this.#surroundings.now())
   }
 }
