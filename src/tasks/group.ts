@@ -17,6 +17,8 @@ import { WaitWarnings } from './wait-warnings.ts'
 const SLICE_MS = 10
 /** What a start or an abort sets off runs after the slice, so their number is limited too. */
 const TASKS_PER_SLICE = 256
+/** A newcomer has usually heard all members by then. */
+const STAND_BY_MS = 500
 
 /** What the names of one member share. */
 export interface Shared {
@@ -41,6 +43,7 @@ export class Group {
   readonly #warnings: WaitWarnings
   #role: Role = 'closed'
   #nextStep: Timer | undefined
+  #standBy: Timer | undefined
 
   constructor(name: string, shared: Shared) {
     const { context } = shared
@@ -92,7 +95,7 @@ export class Group {
   /** Gives up all keys. `atOnce`: no further turn may follow. */
   stop(atOnce: boolean): void {
     this.#planner.clear()
-    this.#warnings.update()
+    this.#updateTimers()
     this.updateRole()
     // First, so that the new owners ask the other hosts while these tasks stop.
     if (this.#role === 'host') this.#sendDue(0, () => true)
@@ -157,8 +160,22 @@ export class Group {
     for (const id of this.#claims.takeConfirmed(answeredByAll, TASKS_PER_SLICE))
       this.#runner.start(id, this.#planner.keysOf(id), this.settings as Settings)
     this.#sendDue(answeredByAll, hasTime)
-    this.#warnings.update()
+    this.#updateTimers()
     this.#flush(false)
+  }
+
+  #updateTimers(): void {
+    const standBy = (): void => {
+      this.#planner.standBy()
+      this.wake()
+    }
+    this.#warnings.update()
+    if (this.#planner.offersInVain)
+      this.#standBy ??= this.#shared.context.surroundings.timer(STAND_BY_MS, standBy, { unref: true })
+    else {
+      this.#standBy?.cancel()
+      this.#standBy = undefined
+    }
   }
 
   #sendDue(answeredByAll: number, hasTime: () => boolean): void {

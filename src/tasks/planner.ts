@@ -1,7 +1,7 @@
 /** Turns the hosts' keys into this member's claims, in slices. */
 import { assign, type Assignment, type Candidate } from './assignment.ts'
 import type { Claims } from './claims.ts'
-import { type Id, idOf, type Job, type OwnKeys, ownKeysOf } from './keys.ts'
+import { type Id, idOf, type Job, NO_KEYS, type OwnKeys, ownKeysOf } from './keys.ts'
 import { Lists } from './lists.ts'
 import type { Peer } from './peer.ts'
 import type { Runner } from './runner.ts'
@@ -32,6 +32,7 @@ export class Planner {
   #input: string | undefined
   /** Whether it has ever known all peers' keys. Until then it would claim far too many. */
   #hasHeardAll = false
+  #isStandingBy = false
 
   constructor(parts: PlannerParts) {
     this.#parts = parts
@@ -46,6 +47,19 @@ export class Planner {
   /** How many of its keys wait because there is no assignment. */
   get unassigned(): number {
     return this.#assignment === undefined ? (this.#own?.ids.size ?? 0) : 0
+  }
+
+  /** It offers keys that it cannot start, since some member has yet to answer for the first time. */
+  get offersInVain(): boolean {
+    const { peers, hasMetAll } = this.#parts
+    if (!this.hasKeys || this.#hasHeardAll || this.#isStandingBy) return false
+    return !hasMetAll() || peers.values().some(({ digest }) => digest === undefined)
+  }
+
+  /** Offers an empty list until it has heard all, so that a leaver's keys go to hosts that can start them. */
+  standBy(): void {
+    this.#isStandingBy = true
+    this.#adopt(this.#own)
   }
 
   keysOf(id: Id): readonly TaskKey[] {
@@ -80,6 +94,10 @@ export class Planner {
     const { peers, runner, hasMetAll } = this.#parts
     this.lists.complete()
     this.#hasHeardAll ||= hasMetAll() && peers.values().every(({ isKnown }) => isKnown)
+    if (this.#hasHeardAll && this.#isStandingBy) {
+      this.#isStandingBy = false
+      this.#adopt(this.#own)
+    }
     if (this.hostCount < this.minHosts) {
       runner.keepOnly()
       this.#dropAssignment()
@@ -111,7 +129,7 @@ export class Planner {
     const { peers, self } = this.#parts
     if (!this.#hasHeardAll || this.hostCount < this.minHosts) return undefined
     const all = [{ name: self, list: this.lists.own }, ...peers.values()]
-    const hosts = all.flatMap(({ name, list }) => (list === undefined ? [] : { name, list }))
+    const hosts = all.flatMap(({ name, list }) => (list?.ids.length ? { name, list } : []))
     const input = hosts.map(({ name, list }) => `${list.digest} ${name}`).join('\n')
     return input === this.#input ? undefined : this.#assign(hosts, input)
   }
@@ -133,7 +151,7 @@ export class Planner {
     const { runner, peers, claims } = this.#parts
     this.#own = own
     runner.keepOnly(own?.byId)
-    if (!this.lists.offer(own?.list)) return
+    if (!this.lists.offer(own && (this.#isStandingBy ? NO_KEYS : own.list))) return
     claims.set((id) => own?.byId.has(id) === true)
     this.#input = undefined
     for (const peer of peers.values()) peer.isDue ||= peer.session !== undefined

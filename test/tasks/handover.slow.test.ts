@@ -8,7 +8,7 @@ import { STEADY } from './spans.ts'
 answersNode()
 
 const KEYS = urls(60)
-const [A, B, C, D] = NAMES
+const [A, B, C, D, E] = NAMES
 const withThread = () => ({ thread: true })
 
 function expectSmooth({ overlapMs, gapMs }, longestGapMs = 50) {
@@ -132,6 +132,18 @@ describe('Nothing is held up by', () => {
     await sim.run(100)
     hosts.close(A)
     expectSmooth(await hosts.observe(KEYS, 3000))
+  })
+
+  it.each([1, 3])('a newcomer that waits for a blocked member without a thread (minHosts: %s)', async (minHosts) => {
+    await using hosts = hostsOf({ members: 4, minHosts, keys: (host) => host !== D && KEYS })
+    const { sim } = hosts
+    await sim.run(3000)
+    sim.blockService(D, 3000)
+    sim.add(E)
+    expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
+    sim.leave(B)
+    expectSmooth(await hosts.observe(KEYS, 5000))
+    expect(hosts.runningOn(E).length).toBeGreaterThan(15)
   })
 
   it("a host's backlog of messages on a slow link", async () => {
