@@ -47,6 +47,7 @@ export class Groups implements TasksPlugin, Shared {
   }
 
   onEvent(event: TasksEvent): void {
+    if (event.type === 'undelivered') return this.#warnOfUndelivered(event.name, event.peer)
     if ('name' in event) return this.#groups.get(event.name)?.onStatement(event)
     if (event.type === 'join') this.#peers.set(event.listing, event.peer)
     else if (event.type === 'leave') this.#peers.delete(event.listing)
@@ -61,6 +62,12 @@ export class Groups implements TasksPlugin, Shared {
   stop(atOnce: boolean): void {
     this.isLeaving = true
     for (const group of this.#groups.values()) group.stop(atOnce)
+  }
+
+  #warnOfUndelivered(name: string, peer: string): void {
+    const problem = `a change of the tasks ${JSON.stringify(name)} has not reached ${JSON.stringify(peer)}`
+    const message = `${problem}, so some keys may not run; repair the link between the two`
+    this.context.warn({ kind: `tasks-undelivered ${name}`, about: peer }, 'ROLLCALL_TASK', message)
   }
 
   #create(name: string): Group {

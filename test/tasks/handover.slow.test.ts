@@ -51,6 +51,13 @@ describe('A deployment', () => {
     expect(hosts.sim.running.flatMap(hosts.runningOn).map(String).toSorted()).toEqual(keys.toSorted())
   })
 
+  it('of a host with an empty list moves nothing', async () => {
+    await using hosts = hostsOf({ keys: (host) => (host === D ? [] : KEYS) })
+    await hosts.sim.run(3000)
+    hosts.sim.add(D)
+    expect(await hosts.observe(KEYS, 2000)).toEqual(STEADY)
+  })
+
   it('moves about one share when one of 50 hosts joins or leaves', async () => {
     const keys = urls(5000)
     await using hosts = hostsOf({ members: 49, keys: () => keys, warm: true })
@@ -140,7 +147,7 @@ describe('Nothing is held up by', () => {
     await sim.run(3000)
     sim.blockService(D, 3000)
     sim.add(E)
-    expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
+    expectSmooth(await hosts.observe(KEYS, 1000))
     sim.leave(B)
     expectSmooth(await hosts.observe(KEYS, 5000))
     expect(hosts.runningOn(E).length).toBeGreaterThan(15)
@@ -210,6 +217,20 @@ describe('After a fault', () => {
     await hosts.sim.run(12_000)
     for (const host of [B, C]) hosts.close(host)
     await hosts.sim.run(6000)
+    expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
+  })
+
+  it.each(['close', 'set'])('a %s() that no path carries to another host gives a warning', async (call) => {
+    await using hosts = hostsOf({ keys: (host) => host !== C && KEYS })
+    const { sim } = hosts
+    let isBroken = true
+    await sim.run(3000)
+    sim.on('packet', ({ from, kind }) => (isBroken && from === A && kind === 'tasks-part' ? 'drop' : 'pass'))
+    hosts[call](A, [])
+    await sim.run(15_000)
+    expect(hosts.warnings).toEqual([expect.stringContaining(`a change of the tasks "poll" has not reached "${B}"`)])
+    isBroken = false
+    await sim.run(2500)
     expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
   })
 

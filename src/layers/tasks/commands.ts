@@ -18,6 +18,8 @@ export type TasksEvent =
   | { readonly type: 'leave'; readonly listing: number }
   /** Whether each peer has answered a hello, and this member lists all the users that they have named. */
   | { readonly type: 'met'; readonly hasMetAll: boolean }
+  /** A statement has long been unable to reach that peer, which is alive and uses tasks. The name may be closed. */
+  | { readonly type: 'undelivered'; readonly name: string; readonly peer: string }
   | StatementEvent
 
 export type StatementEvent = { readonly name: string; readonly listing: number; readonly serial: number } & (

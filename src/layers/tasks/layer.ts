@@ -34,6 +34,8 @@ const LONGEST_RETRY_MS = 2000
 const MEASUREMENT_LIFETIME_MS = 3000
 /** A leave waits for a statement until it has timed out so often. */
 const LEAVE_RETRIES = 3
+/** By then a silent peer is suspected, and a relay has been found if there is one. */
+const UNDELIVERED_MS = 10_000
 
 /** Parts in flight, for one statement and for all together. Each statement gets at least one. */
 const WINDOW = 16
@@ -172,11 +174,19 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
       due.onTimeout(now)
       // A relay doubles the traffic of a peer that is only slow, so the search waits as long as a probe.
       due.stall ??= new Stall(Math.max(this.#timeoutMs(due), this.#context.settings.probeTimeoutMs / 2), now)
+      const wasOverdue = due.stall.elapsedMs >= UNDELIVERED_MS
       due.stall.onRetry(now)
+      if (!wasOverdue && due.stall.elapsedMs >= UNDELIVERED_MS) this.#onOverdue(due.name, peer.name)
       this.#routes.search(peer, due.stall, PART_BYTES, now)
       this.#transmit(due, now, 1)
       this.#restartTimeout(due, now)
     }
+  }
+
+  /** That peer may leave keys to this member, and neither of them has a claim that waits. */
+  #onOverdue(name: string, peer: string): void {
+    if (name === HELLO || !this.#users.has(peer) || this.#context.members.get(peer)?.verdict === 'suspect') return
+    this.#context.emit({ type: 'undelivered', name, peer })
   }
 
   #list(claim: Claim, now: Instant): void {
