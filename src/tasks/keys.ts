@@ -34,7 +34,9 @@ export const NO_KEYS: KeyList = listOf(new Float64Array(0))
 
 /** With the name, the same key of different tasks goes to different hosts. */
 export function idOf(name: string, key: TaskKey): Id {
-  return numberOf(`${name}\n${key}`)
+  const text = `${name}\n${key}`
+  // In UTF-8, all halves of surrogate pairs are alike.
+  return numberOf(text.isWellFormed() ? text : Buffer.from(text, 'utf16le'))
 }
 
 export function listOf(ids: Ids): KeyList {

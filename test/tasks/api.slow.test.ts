@@ -159,15 +159,6 @@ describe('The handle', () => {
     expect(new Set(tasks.running)).toEqual(new Set(given))
   })
 
-  it('runs keys whose hashes collide', async () => {
-    // UTF-8 has no bytes of their own for these.
-    const { tasks, act } = await start(() => {}, { keys: ['\ud800'] })
-    await act(() => tasks.set(['\ud800', '\ud801']))
-    expect(tasks.running).toEqual(['\ud800', '\ud801'])
-    await act(() => tasks.set(['\ud801']))
-    expect(tasks.running).toEqual(['\ud801'])
-  })
-
   it('knows an owner right after set(), and also on a member without keys', async () => {
     const { sim, names, cluster } = await start(() => {}, { members: 2 })
     expect(await sim.call(names[0], ({ tasks }) => (tasks.set(['k', 'new']), tasks.ownerOf('new')))).toBe(cluster.self)

@@ -18,6 +18,13 @@ function expectSmooth({ overlapMs, gapMs }, longestGapMs = 50) {
 
 it.each(Object.entries(GUARANTEES))('%s', (_, guarantee) => guarantee())
 
+it('Keys that differ only in half of a surrogate pair each run on their host', async () => {
+  const keys = ['\ud800', '\ud801']
+  await using hosts = hostsOf({ members: 2, keys: (host) => [keys[NAMES.indexOf(host)]] })
+  await hosts.sim.run(2000)
+  expect([A, B].flatMap(hosts.runningOn)).toEqual(keys)
+})
+
 describe('A deployment', () => {
   it.each([
     [false, 0, 50],

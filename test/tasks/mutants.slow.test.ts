@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { importMutant } from '../import-mutant.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { GUARANTEES } from './guarantees.ts'
+import { hostsOf, NAMES } from './hosts.ts'
 import { noOverlap, onceAfterHeal } from './properties.ts'
 
 answersNode()
@@ -54,6 +55,17 @@ it('The first property finds an overlap if a key starts without confirmations', 
 it('The second property finds confirmations that outlast a removal', { timeout: 300_000 }, async () => {
   const create = await mutant(...STALE_CONFIRMATIONS)
   await expect(fc.assert(onceAfterHeal(create), SEARCH)).rejects.toHaveProperty('cause.name', 'AssertionError')
+})
+
+it('Keys whose hashes collide run together', async () => {
+  const create = await mutant('text.isWellFormed() ? text :', "true ? 'the same' :")
+  await using hosts = hostsOf({ create, members: 1, keys: () => undefined })
+  await hosts.sim.run(100)
+  for (const keys of [['a'], ['a', 'b'], ['b']]) {
+    hosts.set(NAMES[0], keys)
+    await hosts.sim.run(1000)
+    expect(hosts.runningOn(NAMES[0])).toEqual(keys)
+  }
 })
 
 it('An unchanged copy passes those scripts', async () => {
