@@ -60,7 +60,7 @@ it('Small objects stay when the service’s own data fills the heap', async () =
 
 it('Objects in use stay beside garbage, and a cache that has warmed after their first call', async () => {
   const program = `await read('k0')
-    globalThis.cache = Array.from({ length: 24 }, () => Array(131_072).fill(0.5))
+    globalThis.cache = Array.from({ length: 20 }, () => Array(131_072).fill(0.5))
     const requests = []
     for (let count = 0; count < 3000; count++) {
       await read('k' + (count % 50))
