@@ -18,11 +18,14 @@ export class Assignment {
   readonly #ids: Ids
   /** For each ID, the index of its owner's name. */
   readonly #owners: Int32Array
+  /** The same for the host that ranks first, whether it has room or not. */
+  readonly #firsts: Int32Array
 
-  constructor(names: readonly string[], ids: Ids, owners: Int32Array) {
+  constructor(names: readonly string[], ids: Ids, owners: Int32Array, firsts: Int32Array) {
     this.#names = names
     this.#ids = ids
     this.#owners = owners
+    this.#firsts = firsts
   }
 
   ownerOf(id: Id): string | undefined {
@@ -31,9 +34,18 @@ export class Assignment {
   }
 
   shareOf(name: string): readonly Id[] {
+    return this.#idsOf(name, this.#owners)
+  }
+
+  /** The keys for which that host ranks first. It does so among any of the other hosts too. */
+  firstsOf(name: string): readonly Id[] {
+    return this.#idsOf(name, this.#firsts)
+  }
+
+  #idsOf(name: string, hosts: Int32Array): readonly Id[] {
     const host = this.#names.indexOf(name)
     const share: Id[] = []
-    for (let index = this.#owners.indexOf(host); index >= 0; index = this.#owners.indexOf(host, index + 1))
+    for (let index = hosts.indexOf(host); index >= 0; index = hosts.indexOf(host, index + 1))
       share.push(this.#ids[index] as Id)
     return share
   }
@@ -57,6 +69,7 @@ export function* assign(unsorted: readonly Candidate[]): Job<Assignment> {
   const room = Math.max(Math.ceil(share), Math.floor((ids.length * (10 + SPARE_TENTHS)) / (10 * hosts.length)))
   const seeds = Uint32Array.from(hosts, ({ name }) => hashText(name))
   const owners = new Int32Array(ids.length).fill(NOBODY)
+  const firsts = new Int32Array(ids.length)
   const loads = new Int32Array(hosts.length)
   /** By how much each host is beyond its room. The first pass ignores that. */
   const excess = new Int32Array(hosts.length)
@@ -66,6 +79,7 @@ export function* assign(unsorted: readonly Candidate[]): Job<Assignment> {
       if (index % STEPS === STEPS - 1) yield
       if (owners[index] !== NOBODY) continue
       const host = bestHost(ids[index] as Id, lists, seeds, excess)
+      if (isFirstPass) firsts[index] = host
       if (isFirstPass && (loads[host] as number) >= room) continue
       owners[index] = host
       loads[host] = (loads[host] as number) + 1
@@ -74,7 +88,7 @@ export function* assign(unsorted: readonly Candidate[]): Job<Assignment> {
     excess.set(loads.map((load) => Number(load >= room)))
   }
   const names = hosts.map(({ name }) => name)
-  return new Assignment(names, ids, owners)
+  return new Assignment(names, ids, owners, firsts)
 }
 
 /** A list, the hosts that have it, and how far a pass over all IDs has come in it. */

@@ -5,6 +5,7 @@ import type { TaskStats } from '../layers/tasks/stats.ts'
 import { inStartContext, type Timer } from '../surroundings.ts'
 import type { Settings } from './arguments.ts'
 import { Claims } from './claims.ts'
+import { Disputes } from './disputes.ts'
 import type { Id } from './keys.ts'
 import { Peer } from './peer.ts'
 import { Planner } from './planner.ts'
@@ -19,6 +20,8 @@ const SLICE_MS = 10
 const TASKS_PER_SLICE = 256
 /** A newcomer has usually heard all members by then. */
 const STAND_BY_MS = 500
+/** All hosts have usually removed a crashed one by then. */
+const DISPUTE_MS = 2000
 
 /** What the names of one member share. */
 export interface Shared {
@@ -37,6 +40,7 @@ export class Group {
   readonly #shared: Shared
   /** Key: listing. Bound: the members. */
   readonly #peers = new Map<number, Peer>()
+  readonly #disputes = new Disputes(this.#peers)
   readonly #runner: Runner
   readonly #claims: Claims
   readonly #planner: Planner
@@ -44,6 +48,7 @@ export class Group {
   #role: Role = 'closed'
   #nextStep: Timer | undefined
   #standBy: Timer | undefined
+  #dispute: Timer | undefined
 
   constructor(name: string, shared: Shared) {
     const { context } = shared
@@ -103,11 +108,14 @@ export class Group {
   }
 
   onJoin(listing: number, name: string): void {
-    this.#peers.set(listing, new Peer(listing, name, this.#shared.nextSerial()))
+    const peer = new Peer(listing, name, this.#shared.nextSerial())
+    this.#peers.set(listing, peer)
+    this.#disputes.onJoin(peer)
     this.wake()
   }
 
   onLeave(listing: number): void {
+    this.#disputes.onLeave(this.#peers.get(listing) as Peer)
     this.#peers.delete(listing)
     this.wake()
   }
@@ -154,6 +162,8 @@ export class Group {
     this.#nextStep = undefined
     if (this.#role === 'closed') return
     const hasTime = this.#slice()
+    this.#disputes.update()
+    this.#planner.ignoresCap &&= this.#disputes.exist
     if (!this.#planner.advance(hasTime)) this.wake()
     const answeredByAll = this.#shared.hasMetAll ? this.#claims.answeredByAll : 0
     // Each start wakes the group again, so the rest follows.
@@ -165,17 +175,25 @@ export class Group {
   }
 
   #updateTimers(): void {
-    const standBy = (): void => {
-      this.#planner.standBy()
+    const planner = this.#planner
+    const isDisputed = planner.hasKeys && !planner.ignoresCap && this.#disputes.exist
+    this.#warnings.update()
+    this.#standBy = this.#timerWhile(planner.offersInVain, this.#standBy, STAND_BY_MS, () => planner.standBy())
+    this.#dispute = this.#timerWhile(isDisputed, this.#dispute, DISPUTE_MS, () => {
+      this.#dispute = undefined
+      planner.ignoresCap = true
+    })
+  }
+
+  /** Keeps a timer for as long as a condition holds. */
+  #timerWhile(holds: boolean, timer: Timer | undefined, afterMs: number, then: () => void): Timer | undefined {
+    const onTimeout = (): void => {
+      then()
       this.wake()
     }
-    this.#warnings.update()
-    if (this.#planner.offersInVain)
-      this.#standBy ??= this.#shared.context.surroundings.timer(STAND_BY_MS, standBy, { unref: true })
-    else {
-      this.#standBy?.cancel()
-      this.#standBy = undefined
-    }
+    if (holds) return timer ?? this.#shared.context.surroundings.timer(afterMs, onTimeout, { unref: true })
+    timer?.cancel()
+    return undefined
   }
 
   #sendDue(answeredByAll: number, hasTime: () => boolean): void {
@@ -194,6 +212,7 @@ export class Group {
       session: peer.ownSession,
       isHost: this.#role === 'host',
       ...this.#planner.lists.write(peer),
+      ...this.#disputes.write(peer),
       ...this.#claims.write(peer, serial, answeredByAll),
     })
     peer.isDue = false
@@ -203,11 +222,12 @@ export class Group {
 
   #read(peer: Peer, serial: number, statement: Statement | undefined): void {
     if (statement === undefined || (statement.isHost && serial < peer.idleAt)) return
-    const { session, isHost, answered } = statement
+    const { session, isHost, answered, removed, listsRemoved } = statement
     if (session !== peer.session) peer.onSession(session, this.#shared.nextSerial())
     else if (isHost && peer.isIdle) peer.askAgain(this.#shared.nextSerial())
     this.#planner.lists.read(peer, statement)
     this.#claims.read(peer, statement)
+    peer.removals = { removed, listsRemoved }
     if (isHost) peer.hostAt = serial
     // A statement that answers nothing may be older than this member's question.
     else if (answered >= peer.validFrom) peer.onIdle()

@@ -1,4 +1,5 @@
-import type { Id, KeyList } from './keys.ts'
+import { type Id, idOf, type KeyList } from './keys.ts'
+import type { Removals } from './statement.ts'
 
 interface Request {
   readonly round: number
@@ -10,6 +11,8 @@ interface Request {
 export class Peer {
   readonly listing: number
   readonly name: string
+  /** Stands for its name in {@link Removals}. */
+  readonly id: Id
   readonly ownSession: number
   /** Undefined until its first statement. */
   session: number | undefined
@@ -34,6 +37,11 @@ export class Peer {
   needsList = false
   isAsked = false
 
+  /** From its latest statement. */
+  removals: Removals = { removed: [], listsRemoved: false }
+  /** It has removed a host that this member lists. */
+  isDisputed = false
+
   /** Its answers count from this serial on. */
   validFrom: number
   /** The round that it was sent last, and the one that it has answered. */
@@ -49,6 +57,7 @@ export class Peer {
   constructor(listing: number, name: string, serial: number) {
     this.listing = listing
     this.name = name
+    this.id = idOf('', name)
     this.ownSession = this.validFrom = serial
   }
 

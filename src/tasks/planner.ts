@@ -21,6 +21,8 @@ export class Planner {
   minHosts = 1
   /** From `set()` until `clear()`. */
   hasKeys = false
+  /** While hosts disagree on who is listed: it also claims each key for which it ranks first, so that some host does. */
+  ignoresCap = false
   readonly #parts: PlannerParts
   /** The latest `set()`, until a job takes it. */
   #given: readonly TaskKey[] | undefined
@@ -130,15 +132,17 @@ export class Planner {
     if (!this.#hasHeardAll || this.hostCount < this.minHosts) return undefined
     const all = [{ name: self, list: this.lists.own }, ...peers.values()]
     const hosts = all.flatMap(({ name, list }) => (list?.ids.length ? { name, list } : []))
-    const input = hosts.map(({ name, list }) => `${list.digest} ${name}`).join('\n')
+    const input = [this.ignoresCap, ...hosts.map(({ name, list }) => `${list.digest} ${name}`)].join('\n')
     return input === this.#input ? undefined : this.#assign(hosts, input)
   }
 
   *#assign(hosts: readonly Candidate[], input: string): Job<void> {
     const { claims, self } = this.#parts
+    const { ignoresCap } = this
     const assignment = yield* assign(hosts)
     yield
     const share = new Set(assignment.shareOf(self))
+    if (ignoresCap) for (const id of assignment.firstsOf(self)) share.add(id)
     yield
     if (this.hostCount < this.minHosts) return
     this.#input = input

@@ -25,22 +25,39 @@ export interface Exchange {
   readonly refused: Ids | readonly Id[]
 }
 
-export interface Statement extends Offer, Exchange {
+/** Shows whether the sender and the recipient list the same hosts. */
+export interface Removals {
+  /** The IDs of hosts that the sender has removed. */
+  readonly removed: Ids | readonly Id[]
+  /** The sender lists a host that the recipient has removed. */
+  readonly listsRemoved: boolean
+}
+
+export interface Statement extends Offer, Exchange, Removals {
   /** Changes when the sender has forgotten the recipient, or has opened the name again. */
   readonly session: number
   readonly isHost: boolean
 }
 
-/** Its fixed fields, and the lengths of its four lists. */
-const HEADER_LENGTH = 11
+/** Its fixed fields, and the lengths of its five lists. */
+const HEADER_LENGTH = 13
 
 /** What the layer sends for a name that it has closed. */
 const CLOSED = new Uint8Array(8 * HEADER_LENGTH)
 
 export function encodeStatement(statement: Statement): Uint8Array {
   const { session, isHost, digest, base, needsList, round, answered, changes, wanted, taken, refused } = statement
-  const lists = [changes, wanted, taken, refused]
-  const fixed = [session, Number(isHost), digest, base, Number(needsList), round, answered]
+  const lists = [changes, wanted, taken, refused, statement.removed]
+  const fixed = [
+    session,
+    Number(isHost),
+    digest,
+    base,
+    Number(needsList),
+    round,
+    answered,
+    Number(statement.listsRemoved),
+  ]
   return bytesOf([...fixed, ...lists.map(({ length }) => length)], ...lists)
 }
 
@@ -57,10 +74,12 @@ export function decodeStatement(received: Uint8Array): Statement | undefined {
   }
   const header = read(HEADER_LENGTH)
   if (header === undefined) return undefined
-  const [session = 0, isHost, digest = 0, base = 0, needsList, round = 0, answered = 0, ...lengths] = header
-  const [changes, wanted, taken, refused] = lengths.map(read)
+  const [session = 0, isHost, digest = 0, base = 0, needsList, round = 0, answered = 0, listsRemoved, ...lengths] =
+    header
+  const [changes, wanted, taken, refused, removed] = lengths.map(read)
   if (!changes?.every((id, index) => index === 0 || id > (changes[index - 1] as Id))) return undefined
-  if (wanted === undefined || taken === undefined || refused === undefined) return undefined
+  if (wanted === undefined || taken === undefined || refused === undefined || removed === undefined) return undefined
   const offer = { digest, base, changes, needsList: needsList === 1 }
-  return { session, isHost: isHost === 1, ...offer, round, wanted, taken, answered, refused }
+  const removals = { removed, listsRemoved: listsRemoved === 1 }
+  return { session, isHost: isHost === 1, ...offer, ...removals, round, wanted, taken, answered, refused }
 }

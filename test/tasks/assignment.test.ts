@@ -47,6 +47,8 @@ it.each([2, 4, 8, 16])('The join of host number %s moves about one share', (coun
 })
 
 const STATEMENT = {
+  removed: Float64Array.of(10),
+  listsRemoved: true,
   ...{ session: 1, isHost: true, digest: 2, base: 3, needsList: false, round: 4, answered: 5 },
   ...{
     changes: Float64Array.of(6, 7),
@@ -59,7 +61,7 @@ const STATEMENT = {
 it('IDs and statements keep their wire format', () => {
   const bytes = Buffer.from(encodeStatement(STATEMENT))
   const numbers = Array.from({ length: bytes.length / 8 }, (_, index) => bytes.readDoubleBE(8 * index))
-  expect(numbers).toEqual([1, 1, 2, 3, 0, 4, 5, 2, 1, 0, 1, 6, 7, 8, 9])
+  expect(numbers).toEqual([1, 1, 2, 3, 0, 4, 5, 1, 2, 1, 0, 1, 1, 6, 7, 8, 9, 10])
   expect(decodeStatement(Buffer.concat([bytes, Buffer.from('of a newer version')]))).toEqual(STATEMENT)
   // The first 53 bits of `printf 'poll\n42' | sha256sum`, and of the hash of no bytes.
   expect([idOf('poll', 42), listWith([]).digest]).toEqual([

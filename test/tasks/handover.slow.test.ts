@@ -217,6 +217,28 @@ describe('After a fault', () => {
     expect(await hosts.observe(KEYS, 3000)).toEqual(STEADY)
   })
 
+  it('each key runs while two hosts have removed each other, and the others list both', async () => {
+    await using hosts = hostsOf({ members: 4, keys: () => [] })
+    const { sim } = hosts
+    await sim.run(3000)
+    sim.cut([A], [C, D], { both: true })
+    sim.cut([B], [D], { both: true })
+    await sim.run(90_000)
+    expect(sim.running.map((host) => sim.cluster(host).members().length)).toEqual([3, 4, 4, 3])
+    let keys
+    for (let from = 0; from < 600; from += 50) {
+      keys = urls(24, from)
+      for (const host of sim.running) hosts.set(host, keys)
+      await sim.run(5000)
+      expect(new Set(sim.running.flatMap(hosts.runningOn))).toEqual(new Set(keys))
+    }
+    sim.heal()
+    await sim.runUntil(() => sim.converged())
+    await sim.run(3000)
+    expect(await hosts.observe(keys, 1000)).toEqual(STEADY)
+    expect(hosts.loads()).toEqual([6, 6, 6, 6])
+  })
+
   it('a host learns of a close that it missed while it was removed', async () => {
     await using hosts = hostsOf()
     await hosts.sim.run(3000)
