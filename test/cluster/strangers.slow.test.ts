@@ -52,7 +52,7 @@ describe('Names that come and go', () => {
       await town.run(5)
     }
     const { members } = first.stats()
-    expect(members).toEqual({ alive: 3, suspect: 0, failed: 0, left: GONE_ROOM })
+    expect(members).toEqual({ alive: 3, suspect: 0, failed: 0, left: GONE_ROOM, hidden: 0 })
     expect(first.departed()).toHaveLength(GONE_ROOM)
   })
 })
