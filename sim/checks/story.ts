@@ -14,7 +14,7 @@ interface Story {
   readonly members: Map<string, Member>
   /** The member that has just been replaced by a life that, as far as this observer has heard, has not ended. */
   replaced: { readonly name: string; readonly atMs: number } | undefined
-  /** The instances whose successors this observer has learned of without their ack. Bound: the instances of the run. */
+  /** The instances whose successors this observer has learned of without an ack that counts. Bound: the instances of the run. */
   readonly unacked: Set<string>
   events: number
 }
@@ -37,7 +37,7 @@ export function storyChecker(): Checker {
       if (transition.kind === 'verdict' && transition.about !== undefined && transition.about !== transition.entry.shown && transition.cause.by === 'packet') {
         const successor = world.lifeOf(transition.claim.instance)
         const isByAck = successor?.host === transition.cause.from && acked.get(successor)?.get(life) === transition.cause.sentMs
-        if (!isByAck) storyOf(life).unacked.add(transition.about)
+        if (!isByAck || life.awaitsName) storyOf(life).unacked.add(transition.about)
       }
       if (transition.kind !== 'event') return undefined
       const story = storyOf(life)

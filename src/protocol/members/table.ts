@@ -672,4 +672,6 @@ export interface StateWatch {
   onFlush?(): void
   /** Called once, with the engine's live counters. */
   counts?(counters: { readonly probes: number }): void
+  /** Called once, with the live state of this member's join. */
+  joins?(join: { readonly awaitsName: boolean }): void
 }

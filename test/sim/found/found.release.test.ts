@@ -14,6 +14,7 @@ const FOLDER = new URL('.', import.meta.url)
 const FOUND: Readonly<Record<string, string>> = {
   'a-balancer-that-keeps-sides-apart': 'two sides meet though the balancer leads each member to one of its own side',
   'a-helper-of-the-same-name': 'a member does not choose itself for an indirect ping',
+  'a-peer-replaced-while-a-name-is-probed': 'a restarted member withholds a successor that has only acked, until its own name is settled',
   'a-stuck-stream-to-a-restarted-peer': 'the warning is repeated for the new instance, although the minute has not passed',
   'a-suspend-that-both-clocks-miss': 'a skipped message gets its publisher’s gap, although it seems older than the subscription',
   'a-restart-in-the-moment-of-a-pause': 'the standstill of a process is not that of its successor, which begins in the same millisecond',
