@@ -12,6 +12,7 @@ import { defaultsToIpv6Only } from './dual-stack.ts'
 import { canonicalIp, mapped, socketType, unmapped } from './ip.ts'
 import { immediateHost, takeAsIs, withoutMark } from './lookup.ts'
 import { Paths } from './paths.ts'
+import { SendMemory } from './send-memory.ts'
 import { closeSocket, isBlocked, SpareSockets } from './spare-sockets.ts'
 
 /**
@@ -69,6 +70,7 @@ class UdpTransport implements Transport {
   readonly #handlers: TransportHandlers
   readonly #overIpv6: boolean
   readonly #drainWatch = new DrainWatch()
+  readonly #memory = new SendMemory()
   readonly #spares: SpareSockets
   readonly #paths: Paths<Socket>
   readonly #boundHost: string
@@ -104,6 +106,10 @@ class UdpTransport implements Transport {
     const [preferred, other] = this.#paths.socketsForRequest(to, performance.now())
     this.#sendOrOverflow(preferred, to, bytes)
     if (other !== undefined) this.#sendOrOverflow(other, to, encodeCopy())
+  }
+
+  allocate(length: number): Uint8Array {
+    return this.#memory.allocate(length)
   }
 
   sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void {
@@ -144,17 +150,20 @@ class UdpTransport implements Transport {
     if (this.#closed !== undefined) return
     // Without a callback a datagram that is too large would vanish, and other failures would surface as errors of the socket.
     const sent = (cause: NodeJS.ErrnoException | null): void => {
+      this.#memory.onSendEnded()
       // Closing a spare socket cancels what is still queued on it.
       if (cause === null || cause.code === 'ECANCELED') return
       // In Bun, once a port has refused a datagram, the next one fails, whoever it is for; the one after that is sent.
       if (cause.code === 'ECONNREFUSED' && refusals < REFUSALS_AT_MOST) this.#send(socket, to, bytes, refusals + 1, reportsFailure)
       else if (reportsFailure) this.#sendFailed(to, withoutMark(cause))
     }
+    this.#memory.onSendStarted()
     try {
       // Deno does not tell the size of the queue.
       if (socket.getSendQueueSize?.() > SEND_QUEUE_LIMIT_BYTES) throw new SendQueueFullError()
       socket.send(bytes, to.port, immediateHost(this.#overIpv6 ? mapped(to.host) : to.host), sent)
     } catch (cause) {
+      this.#memory.onSendEnded()
       // Reported later, like any other failure: the sender must not be called back from within its own call.
       if (reportsFailure) queueMicrotask(() => this.#sendFailed(to, cause))
     }

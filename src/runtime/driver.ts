@@ -70,7 +70,7 @@ export class Driver {
   readonly #counters: TrafficCounters
   readonly #allow: AllowList | undefined
   readonly #strays: Strays
-  readonly #slicer = new Slicer()
+  readonly #slicer = new Slicer((length) => this.#transport.allocate?.(length) ?? Buffer.allocUnsafe(length))
   /** Inputs that wait for a handler to return. Bound: what handlers call within one event. */
   readonly #inputs: Input[] = []
   /** Events in order; those before `#told` are told already. Bound: what one input causes, and what handlers add meanwhile. */

@@ -46,12 +46,17 @@ export const allocateToCut: Allocate = (length) =>
 
 /** Cuts datagrams into slices of equal size. */
 export class Slicer {
+  readonly #allocate: Allocate
   #number = 0
+
+  constructor(allocate: Allocate = Buffer.allocUnsafe) {
+    this.#allocate = allocate
+  }
 
   cut(datagram: Uint8Array, token: Uint8Array): Uint8Array[] {
     const count = Math.ceil(datagram.length / PART_LIMIT)
     const partBytes = Math.ceil(datagram.length / count)
-    const all = Buffer.allocUnsafe(datagram.length + count * PART_AT)
+    const all = this.#allocate(datagram.length + count * PART_AT)
     const number = (this.#number = (this.#number + 1) >>> 0)
     // One copy to the end, from where each part moves to its place. That needs no view of each.
     const offset = all.length - datagram.length

@@ -20,6 +20,9 @@ const LENGTH_MASK = 0x7ff
 /** The payloads of a backlog share allocations, each of which costs more than filling a payload. */
 const PAYLOADS_PER_SLAB = 16
 
+/** Those of the segmenter whose backlog has ended last. It alone keeps them for its next, so idle streams hold no memory. */
+let keptSlabs: ArrayBuffer[] = []
+
 export interface ChannelMessage extends Queued {
   readonly channel: number
 }
@@ -55,7 +58,7 @@ export class Segmenter<Message extends ChannelMessage> {
   #offset = 0
   #slab: ArrayBuffer | undefined
   #slabOffset = 0
-  /** Full slabs whose payloads have all been acknowledged. Bound: the sender's window, and only during a backlog. */
+  /** Full slabs whose payloads have all been acknowledged. Bound: the sender's window. */
   readonly #spareSlabs: ArrayBuffer[] = []
 
   constructor(capacity: number) {
@@ -112,8 +115,10 @@ export class Segmenter<Message extends ChannelMessage> {
   release(payload: Uint8Array): void {
     const isLastOfSlab =
       payload.length === this.#capacity && payload.byteOffset === (PAYLOADS_PER_SLAB - 1) * this.#capacity
-    if (this.isAtEnd) this.#spareSlabs.length = 0
-    else if (isLastOfSlab) this.#spareSlabs.push(payload.buffer as ArrayBuffer)
+    if (isLastOfSlab) this.#spareSlabs.push(payload.buffer as ArrayBuffer)
+    if (!this.isAtEnd || this.#spareSlabs.length === 0 || keptSlabs === this.#spareSlabs) return
+    keptSlabs.length = 0
+    keptSlabs = this.#spareSlabs
   }
 
   /** Removes and returns the matching messages of which nothing has been cut yet. */
@@ -142,9 +147,9 @@ export class Segmenter<Message extends ChannelMessage> {
       return new Uint8Array(this.#bytes)
     }
     if (this.#slab === undefined || this.#slabOffset === this.#slab.byteLength) {
-      this.#slab =
-        this.#spareSlabs.pop() ??
-        new ArrayBuffer(capacity * Math.min(PAYLOADS_PER_SLAB, Math.floor(this.#bytes / capacity)))
+      const payloads = Math.min(PAYLOADS_PER_SLAB, Math.floor(this.#bytes / capacity))
+      const spare = payloads === PAYLOADS_PER_SLAB ? this.#spareSlabs.pop() : undefined
+      this.#slab = spare ?? new ArrayBuffer(capacity * payloads)
       this.#slabOffset = 0
     }
     const payload = new Uint8Array(this.#slab, this.#slabOffset, capacity)

@@ -76,7 +76,7 @@ export class PipeWriter<Message> {
   #trimmed(value: unknown): unknown {
     if (isPrivateBytes(value)) {
       this.#spilledBytes += value.length
-      return value.length === value.buffer.byteLength ? value : new Uint8Array(value)
+      return value.buffer.byteLength <= 1.01 * value.length ? value : new Uint8Array(value)
     }
     if (Array.isArray(value)) return value.map((item) => this.#trimmed(item))
     return isRecord(value)

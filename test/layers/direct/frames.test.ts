@@ -8,6 +8,7 @@ import {
   encodeFrame,
   frameCost,
 } from '../../../src/layers/direct/frames.ts'
+import { encodedDirect } from '../../../src/layers/payload/values.ts'
 import { costOf } from '../../../src/layers/streams/channel.ts'
 
 const data = Uint8Array.of(0xc0)
@@ -49,4 +50,15 @@ it('A cancellation has the documented format, and is read up to its limit', () =
   expect(Buffer.from(bytes).toString('hex')).toBe('00000000000001ffeeddccbbaa')
   expect([decodeCancel(bytes), decodeCancel(bytes.subarray(0, -1))]).toEqual([[1, 0xffee_ddcc_bbaa], [1]])
   expect(decodeCancel(new Uint8Array(100_000))).toHaveLength(CANCEL_LIMIT)
+})
+
+it('A long payload is framed without a copy, and a second frame leaves the first as it was', () => {
+  const data = encodedDirect(Buffer.alloc(100_000, 7))
+  const asks = [1, 2].map((number) => ({ type: 'ask', number, method: 'm'.repeat(64), data }) as const)
+  const frames = asks.map((ask) => encodeFrame(ask))
+  expect(frames.map(({ buffer }) => buffer === data.buffer)).toEqual([true, false])
+  for (const [index, frame] of frames.entries()) {
+    const read = decodeFrame(frame)
+    expect({ ...read, data: Buffer.compare(read.data, data) }).toEqual({ ...asks[index], data: 0 })
+  }
 })

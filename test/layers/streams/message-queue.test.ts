@@ -37,3 +37,18 @@ it('Each message arrives whole and once. Only stopped ones are overtaken, except
   })
   await fc.assert(property)
 })
+
+it('Only the segmenter whose backlog has ended last keeps memory for its next', () => {
+  const [one, other] = [new Segmenter(1000), new Segmenter(1000)]
+  const buffersOf = (segmenter) => {
+    const payloads = []
+    segmenter.push({ channel: 1, data: new Uint8Array(40_000) })
+    while (!segmenter.isEmpty) payloads.push(segmenter.cut().payload)
+    for (const payload of payloads) segmenter.release(payload)
+    return new Set(payloads.map(({ buffer }) => buffer))
+  }
+  const first = buffersOf(one)
+  expect(buffersOf(one).intersection(first).size).toBe(2)
+  buffersOf(other)
+  expect(buffersOf(one).intersection(first).size).toBe(0)
+})
