@@ -97,7 +97,8 @@ export const presence: Pattern = {
     await cluster.start()
     const startMs = run.now
     const scope = { cluster, console: { log() {} }, checkEntries }
-    evaluate(code, scope, "checkEntries(entries, 'after its start')").catch(({ message }) => {
+    const check = "checkEntries(cluster.presence.get('online/ada'), 'after its start')"
+    evaluate(code, scope, check).catch(({ message }) => {
       // Excuse: a fault lasts longer than the removal of a silent peer.
       const isExcused = cluster.state !== 'running' || run.faults.since(startMs + LONGEST_REMOVAL_MS).length > 0
       run.check(isExcused, `${host.name} cannot serve: ${message}`)
