@@ -18,8 +18,6 @@ import { WaitWarnings } from './wait-warnings.ts'
 const SLICE_MS = 10
 /** What a start or an abort sets off runs after the slice, so their number is limited too. */
 const TASKS_PER_SLICE = 256
-/** A newcomer has usually heard all members by then. */
-const STAND_BY_MS = 500
 /** All hosts have usually removed a crashed one by then. */
 const DISPUTE_MS = 2000
 
@@ -47,7 +45,6 @@ export class Group {
   readonly #warnings: WaitWarnings
   #role: Role = 'closed'
   #nextStep: Timer | undefined
-  #standBy: Timer | undefined
   #dispute: Timer | undefined
 
   constructor(name: string, shared: Shared) {
@@ -178,22 +175,18 @@ export class Group {
     const planner = this.#planner
     const isDisputed = planner.hasKeys && !planner.ignoresCap && this.#disputes.exist
     this.#warnings.update()
-    this.#standBy = this.#timerWhile(planner.offersInVain, this.#standBy, STAND_BY_MS, () => planner.standBy())
-    this.#dispute = this.#timerWhile(isDisputed, this.#dispute, DISPUTE_MS, () => {
+    if (isDisputed)
+      this.#dispute ??= this.#shared.context.surroundings.timer(DISPUTE_MS, this.#onDispute, { unref: true })
+    else {
+      this.#dispute?.cancel()
       this.#dispute = undefined
-      planner.ignoresCap = true
-    })
+    }
   }
 
-  /** Keeps a timer for as long as a condition holds. */
-  #timerWhile(holds: boolean, timer: Timer | undefined, afterMs: number, then: () => void): Timer | undefined {
-    const onTimeout = (): void => {
-      then()
-      this.wake()
-    }
-    if (holds) return timer ?? this.#shared.context.surroundings.timer(afterMs, onTimeout, { unref: true })
-    timer?.cancel()
-    return undefined
+  readonly #onDispute = (): void => {
+    this.#dispute = undefined
+    this.#planner.ignoresCap = true
+    this.wake()
   }
 
   #sendDue(answeredByAll: number, hasTime: () => boolean): void {

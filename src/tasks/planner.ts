@@ -35,6 +35,8 @@ export class Planner {
   /** Whether it has ever known all peers' keys. Until then it would claim far too many. */
   #hasHeardAll = false
   #isStandingBy = false
+  /** As of the previous step. */
+  #hostsBefore = 0
 
   constructor(parts: PlannerParts) {
     this.#parts = parts
@@ -49,19 +51,6 @@ export class Planner {
   /** How many of its keys wait because there is no assignment. */
   get unassigned(): number {
     return this.#assignment === undefined ? (this.#own?.ids.size ?? 0) : 0
-  }
-
-  /** It offers keys that it cannot start, since some member has yet to answer for the first time. */
-  get offersInVain(): boolean {
-    const { peers, hasMetAll } = this.#parts
-    if (!this.hasKeys || this.#hasHeardAll || this.#isStandingBy) return false
-    return !hasMetAll() || peers.values().some(({ digest }) => digest === undefined)
-  }
-
-  /** Offers an empty list until it has heard all, so that a leaver's keys go to hosts that can start them. */
-  standBy(): void {
-    this.#isStandingBy = true
-    this.#adopt(this.#own)
   }
 
   keysOf(id: Id): readonly TaskKey[] {
@@ -96,10 +85,7 @@ export class Planner {
     const { peers, runner, hasMetAll } = this.#parts
     this.lists.complete()
     this.#hasHeardAll ||= hasMetAll() && peers.values().every(({ isKnown }) => isKnown)
-    if (this.#hasHeardAll && this.#isStandingBy) {
-      this.#isStandingBy = false
-      this.#adopt(this.#own)
-    }
+    this.#updateStandBy()
     if (this.hostCount < this.minHosts) {
       runner.keepOnly()
       this.#dropAssignment()
@@ -109,6 +95,19 @@ export class Planner {
       if (!hasTime()) return false
     }
     return true
+  }
+
+  /**
+   * If a host goes before this one has heard all, it offers an empty list until then, so that the keys go to hosts that can
+   * start them. Doing so any sooner would let each host of a slow cold start take itself for the only one.
+   */
+  #updateStandBy(): void {
+    const { hostCount } = this
+    const standsBy = !this.#hasHeardAll && (this.#isStandingBy || hostCount < this.#hostsBefore)
+    this.#hostsBefore = hostCount
+    if (standsBy === this.#isStandingBy) return
+    this.#isStandingBy = standsBy
+    this.#adopt(this.#own)
   }
 
   /** An assignment has its turn between two calls of `set()`. */

@@ -332,3 +332,22 @@ describe('Traffic', () => {
     expect(hosts.measure(keys, 4000)).toEqual(STEADY)
   })
 })
+
+it('Hosts that all wait for one blocked member then claim only their shares', async () => {
+  const keys = urls(2000)
+  async function bytesOfStart(blockedMs) {
+    await using hosts = hostsOf({ members: 9, keys: (host) => (host === D ? false : undefined) })
+    const { sim } = hosts
+    const others = NAMES.slice(0, 9).filter((host) => host !== D)
+    await sim.run(3000)
+    for (const host of others) hosts.close(host)
+    await sim.run(1000)
+    const before = hosts.bytes()
+    sim.blockService(D, blockedMs)
+    for (const host of others) hosts.set(host, keys)
+    await sim.run(6000)
+    expect(hosts.spans).toHaveLength(keys.length)
+    return hosts.bytes() - before
+  }
+  expect(await bytesOfStart(1500)).toBeLessThan(1.5 * (await bytesOfStart(1)))
+})
