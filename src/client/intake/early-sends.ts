@@ -33,6 +33,8 @@ export class EarlySends<M> {
     if (surroundings.now() >= unheard.until) return hold.add(key, send)
     hold.add(key, { ...send, reprieve: isUnheard ? unheard : unread })
     this.#holds.onGrown(from, hold.bytes)
+    // Otherwise only the senders would know why they are stopped.
+    if (isUnheard && this.#holds.isStopping) unheard.onUsed?.()
   }
 
   #begin(): { readonly unheard: Reprieve; readonly unread: Reprieve } {

@@ -214,10 +214,12 @@ it('After that minute, and after the first handler, a send waits 5 s', async () 
   expect(lostBy(members[1])).toBe(2)
 })
 
-it('More than the budget waits at its sender for the first handler', async () => {
-  const { sim, sleep, members } = await start()
+it('More than the budget waits at its sender for the first handler, and the receiver warns at once', async () => {
+  const { sim, sleep, members, warnings } = await start()
   void sendAll(sleep, members[0], members[1], range(140))
-  await sim.run(20_000)
+  await sim.run(4000)
+  expect(warnings[1].map(({ message }) => message)).toEqual([expect.stringMatching(/^messages are waiting/)])
+  await sim.run(16_000)
   const ids = []
   members[1].on('message', ({ data: [id] }) => ids.push(id))
   await sim.run(10_000)
