@@ -4,6 +4,7 @@ import type { Warn } from '../client/warn.ts'
 import { fraction } from '../protocol/tools/random.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import { isOnlyAbort, summaryOf } from '../thrown.ts'
+import { catchListenerErrors } from './listener-errors.ts'
 import type { Task, TaskKey } from './types.ts'
 
 const FIRST_PAUSE_MS = 1000
@@ -74,6 +75,10 @@ export class Supervisor {
     const { counts, surroundings } = this.#parts
     const controller = (this.#controller = new AbortController())
     const { signal } = controller
+    const onError = (cause: unknown): void => {
+      if (!signal.aborted || !isOnlyAbort(cause, signal.reason)) this.#warnOfError(cause)
+    }
+    catchListenerErrors(signal, onError)
     this.isRunning = true
     counts.running++
     surroundings.handedOver()
@@ -85,7 +90,7 @@ export class Supervisor {
       else if (!this.#isCancelled)
         this.#warn('ended', 'has ended, and is restarted; keep it running until its signal aborts')
     } catch (cause) {
-      if (!signal.aborted || !isOnlyAbort(cause, signal.reason)) this.#warnOfError(cause)
+      onError(cause)
     }
     controller.abort()
     this.isRunning = false

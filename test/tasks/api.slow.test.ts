@@ -33,6 +33,30 @@ describe('A task', () => {
     expect([tasks.running, signals[0].reason.name, warnings]).toEqual([[], 'AbortError', []])
   })
 
+  const fail = () => JSON.parse('{')
+  it.each([
+    ['throws', (signal) => signal.addEventListener('abort', fail)],
+    ['rejects', (signal) => signal.addEventListener('abort', async () => fail())],
+    ['is an object', (signal) => signal.addEventListener('abort', { handleEvent: fail }, { once: true })],
+    ['is onabort', (signal) => (signal.onabort = fail)],
+  ])('with an abort listener that %s gets a warning, and stops', async (_, listen) => {
+    const { tasks, act, warnings } = await start((_key, { signal }) => void listen(signal))
+    await act(() => tasks.set([]))
+    expect(tasks.running).toEqual([])
+    expect(warnings).toMatchObject([{ code: 'ROLLCALL_TASK', cause: { name: 'SyntaxError' } }])
+  })
+
+  it('can remove an abort listener, and one that it adds twice is called once', async () => {
+    const calls = []
+    const [kept, removed] = [() => calls.push('kept'), () => calls.push('removed')]
+    const { tasks, act } = await start((_, { signal }) => {
+      for (const listener of [kept, kept, removed]) signal.addEventListener('abort', listener)
+      signal.removeEventListener('abort', removed)
+    })
+    await act(() => tasks.set([]))
+    expect(calls).toEqual(['kept'])
+  })
+
   const unreadable = new Proxy({}, { get: () => expect.unreachable() })
   it.each([
     ['throws', () => JSON.parse('{'), 'has failed, and is restarted: Expected'],
