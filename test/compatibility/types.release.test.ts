@@ -86,7 +86,7 @@ function partsOf(version: Version, entry: string): string {
       .join('\n')}`
 }
 
-it.each(ENTRIES)('Declarations can name every type that %s uses', LIMIT, async (entry) => {
+it.each([...ENTRIES, './tasks'])('Declarations can name every type that %s uses', LIMIT, async (entry) => {
   expect(await errorsIn(partsOf('current', entry))).toBe('')
 })
 
