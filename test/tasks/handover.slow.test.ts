@@ -351,3 +351,13 @@ it('Hosts that all wait for one blocked member then claim only their shares', as
   }
   expect(await bytesOfStart(1500)).toBeLessThan(1.5 * (await bytesOfStart(1)))
 })
+
+it('A paused host that has missed a change stops its extra copies as soon as it resumes', async () => {
+  await using hosts = hostsOf({ members: 4 })
+  const { sim } = hosts
+  await sim.run(3000)
+  sim.pause(D, 6000)
+  for (const host of [A, B, C]) hosts.set(host, urls(70))
+  await sim.run(6000 + 400)
+  expect(await hosts.observe(KEYS, 5000)).toEqual(STEADY)
+})

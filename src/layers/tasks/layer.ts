@@ -84,8 +84,9 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   /** That of the latest command. */
   #serial = 0
   #isBlocked = false
-  /** How late the latest wake-up was. An ack may wait as long to be read. */
+  /** How late both of the last two wake-ups were. An ack may wait as long to be read, but a single stall says nothing of that. */
   #lateMs = 0
+  #lastLateMs = 0
 
   constructor(context: LayerContext<TasksEvent>, now: Instant) {
     const streams = context.layer(STREAMS)
@@ -152,7 +153,8 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   }
 
   onWakeUp(lateMs: number): void {
-    this.#lateMs = Math.min(lateMs, LONGEST_RETRY_MS)
+    this.#lateMs = Math.min(lateMs, this.#lastLateMs, LONGEST_RETRY_MS)
+    this.#lastLateMs = lateMs
   }
 
   onBackpressure({ isBlocked }: Backpressure): void {
