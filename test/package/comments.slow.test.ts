@@ -65,7 +65,7 @@ const WITHOUT_DEFAULT: Exemptions = {
   'sim/kernel/latency.ts': ['LatencyOptions.leastMs'],
   'sim/network/link-options.ts': ['LinkOptions.slowPairs.addMs', 'LinkOptions.slowPairs.factor'],
   'sim/play/shrink.ts': ['ShrinkOptions.onProgress'],
-  'src/cluster/choices.ts': ['OwnersOptions.zone'],
+  'src/client/choices.ts': ['OwnersOptions.zone'],
   'src/cluster/leave.ts': ['LeaveOptions.signal'],
   'src/cluster/waits.ts': ['WaitOptions.signal'],
   'src/cluster/options.ts': ['AddressOptions.seeds', 'BaseOptions.advertise.host', 'ObserverOptions.metadata'],

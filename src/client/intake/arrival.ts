@@ -1,5 +1,5 @@
 /** A message for the `message` event, from its arrival until every handler and reader has had it. */
-import type { Packer } from '../../layers/payload/packer.ts'
+import type { Packer } from '../../payload/packer.ts'
 import type { Ticket } from '../drain/tickets.ts'
 import type { Member } from '../member.ts'
 import type { Message, MessageHow, Reply } from '../message.ts'

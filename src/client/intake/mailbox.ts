@@ -1,5 +1,5 @@
 /** The messages that wait for one handler. */
-import { Packer } from '../../layers/payload/packer.ts'
+import { Packer } from '../../payload/packer.ts'
 import { PEER_QUEUE_RESERVE, STEADY_QUEUE_LIMIT } from '../../protocol/tools/queue-limits.ts'
 import type { Account } from '../../protocol/tools/memory.ts'
 import { Queue } from '../../protocol/tools/queue.ts'

@@ -1,4 +1,4 @@
-import { encodeCallPayload } from '../payload/values.ts'
+import { encodeCallPayload } from '../../payload/values.ts'
 
 const BRAND = Symbol.for('rollcall.EarlyReply')
 

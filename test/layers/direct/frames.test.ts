@@ -8,7 +8,7 @@ import {
   encodeFrame,
   frameCost,
 } from '../../../src/layers/direct/frames.ts'
-import { encodedDirect } from '../../../src/layers/payload/values.ts'
+import { encodedDirect } from '../../../src/payload/values.ts'
 import { costOf } from '../../../src/layers/streams/channel.ts'
 
 const data = Uint8Array.of(0xc0)

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { remoteError } from '../../../src/layers/direct/failure.ts'
-import { encodedDirect } from '../../../src/layers/payload/values.ts'
+import { encodedDirect } from '../../../src/payload/values.ts'
 import { FakeSurroundings, settle } from '../../cluster/fakes.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { Channel, ChannelsAccount, costOf } from '../../../src/layers/streams/channel.ts'
 import { CreditPool } from '../../../src/layers/streams/credit.ts'
 import { Inbox } from '../../../src/client/intake/inbox.ts'
-import { PAYLOAD_LIMIT } from '../../../src/layers/streams/limits.ts'
+import { PAYLOAD_LIMIT } from '../../../src/payload/format.ts'
 import { realSurroundings } from '../../../src/net/surroundings.ts'
 import { FakeSurroundings } from '../../cluster/fakes.ts'
 
