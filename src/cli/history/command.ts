@@ -13,7 +13,7 @@ import { historyLines, reportedEntry } from './report.ts'
 
 export const history: Command = command(
   {
-    what: 'Shows past partitions, outages, deploys and crash loops, and the processes that are being refused.',
+    what: 'Shows past partitions, outages, deploys and crash loops. Also shows the processes that are being refused.',
     example: '10.0.0.1',
     operands: SEEDS,
     table: ARGUMENTS,
