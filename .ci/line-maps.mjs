@@ -1,17 +1,20 @@
-// Reduces each source map in dist/ to the mappings at which the source's line changes. With source maps on, Node decodes a whole
+// Reduces each source map to the mappings at which the source's line changes. With source maps on, Node decodes a whole
 // map for the first stack that it prints, and keeps it. A mapping for each token would cost more memory than the member itself.
 // Stacks keep their files and lines, and lose their columns.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 
 const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 
-for (const name of readdirSync('dist', { recursive: true, encoding: 'utf8' })) {
-  if (!name.endsWith('.js.map')) continue
-  const path = join('dist', name)
-  const map = JSON.parse(readFileSync(path, 'utf8'))
-  const lines = decode(map.mappings).map((segments) => segments.filter(startsSourceLine))
-  writeFileSync(path, JSON.stringify({ ...map, names: [], mappings: encode(lines) }))
+/** @type {import('rolldown').Plugin} */
+export const lineMaps = {
+  name: 'line-maps',
+  generateBundle(_options, bundle) {
+    for (const file of Object.values(bundle)) {
+      if (!file.fileName.endsWith('.js.map')) continue
+      const map = JSON.parse(file.source)
+      const lines = decode(map.mappings).map((segments) => segments.filter(startsSourceLine))
+      file.source = JSON.stringify({ ...map, names: [], mappings: encode(lines) })
+    }
+  },
 }
 
 /**

@@ -1,4 +1,4 @@
-// npm's `prepare` hook: builds the package for `npm ci`, `npm pack` and installs from a git URL.
+// npm's `prepare` hook: builds only the package, for `npm ci`, `npm pack` and installs from a git URL.
 // It is JavaScript because it runs before anything is compiled.
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -25,5 +25,8 @@ if (!hasCompiler()) {
 }
 
 // Standard output belongs to npm: scripts read the tarball's name from it.
-const { status } = spawnSync('npm run build', { shell: true, stdio: ['ignore', process.stderr, process.stderr] })
+const { status } = spawnSync('npm run build -- --package', {
+  shell: true,
+  stdio: ['ignore', process.stderr, process.stderr],
+})
 process.exit(status ?? 1)

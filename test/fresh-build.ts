@@ -21,7 +21,7 @@ export function assertFreshBuild({ testPrograms = false } = {}): void {
   if (passed.has(testPrograms)) return
   // The build writes the first file before it reads anything, and the second one in its last step.
   const beganMs = modifiedMs('dist/began')
-  if (beganMs === 0 || modifiedMs('dist/test/repository.js') === 0) refuse('it is missing or incomplete')
+  if (beganMs === 0 || modifiedMs('dist/test/rollcall/package.json') === 0) refuse('it is missing or incomplete')
   const inputs = repositoryFiles().filter((path) => PRODUCT.test(path) || (testPrograms && TEST_PROGRAM.test(path)))
   const changed = inputs.find((path) => modifiedMs(path) > beganMs)
   if (changed !== undefined) refuse(`${changed} has changed since`)

@@ -12,7 +12,7 @@ function runTest(example, test) {
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
   const search = JSON.stringify({ runs: IS_FULL ? 20 : 1, workers: 1, reportDirectory: 'reports' })
   for (const name of readdirSync(join(ROOT, 'dist/examples', example)).filter((file) => file.endsWith('.js'))) {
-    const source = read(`dist/examples/${example}/${name}`).replaceAll(".ts'", ".js'")
+    const source = read(`dist/examples/${example}/${name}`).replaceAll('.ts"', '.js"')
     writeFileSync(join(cwd, name), source.replace('import.meta.url), { signal }', `import.meta.url), ${search}`))
   }
   return spawnSync(process.execPath, ['--test-reporter=tap', test], { cwd, encoding: 'utf8', timeout: 600_000 }).stdout

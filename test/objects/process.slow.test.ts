@@ -97,5 +97,5 @@ it('Slow writes that wait for one key let the event loop run', async () => {
 it('The main import does not load objects', () => {
   assertFreshBuild()
   expect(read('dist/src/library.js')).not.toContain('OBJECT_MAYBE_SAVED')
-  expect(read('dist/src/objects/request.js')).toContain('OBJECT_MAYBE_SAVED')
+  expect(read('dist/src/objects.js')).toContain('OBJECT_MAYBE_SAVED')
 })

@@ -41,7 +41,7 @@ async function snapshot(project, scripts = {}) {
 
 beforeAll(async () => {
   await snapshot(clone)
-  const copyBuild = `mkdir -p dist && cp -R '${ROOT}dist/src' '${ROOT}dist/sim' dist`
+  const copyBuild = `mkdir -p dist && cp -R '${ROOT}dist/src' '${ROOT}dist/sim' dist && true`
   await snapshot(prebuilt, IS_FULL ? {} : { build: copyBuild })
 })
 

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LAST_RELEASE } from '../compatibility/builds.ts'
@@ -7,19 +7,17 @@ import { LIMIT_MS, pack, Project } from './packed.ts'
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
-/** The chunks into which the build merges modules, and the module that holds the protocol thread's code. */
-const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/apis.js']
-const THREAD = 'dist/src/net/thread/entry.js'
+const LIBRARY = 'dist/src/library.js'
+/** The bundler's own, which have no source. */
+const HELPERS = 'dist/src/rolldown-runtime.js'
 
 /** The size that `npm pack` reports, and the bytes that the next release may add on purpose. */
 const LAST_TARBALL = { release: '0.19', bytes: 3_977_351, acceptedBytes: 0 }
 
-const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
-
 /** The modules or declarations that a built file imports. */
 function neededBy(path: string): readonly string[] {
   const ending = path.endsWith('.js') ? '.js' : '.d.ts'
-  const needed = path === THREAD ? [] : [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
+  const needed = [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
   return needed.map((other) => posix.join(posix.dirname(path), other) + ending)
 }
 
@@ -83,9 +81,10 @@ describe('The tarball', () => {
     expect([['.', [types]], ...older]).toEqual(typed)
   })
 
-  it('holds nothing in its build that has no source: no leftover of an earlier one', () => {
-    const built = paths.filter((path) => path.startsWith('dist/') && !CHUNKS.some((chunk) => path.startsWith(chunk)))
-    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map|\.(?:copy|entry)\.(?:cjs|d\.cts))$/, '.ts'))))).toEqual([])
+  it('holds a library that needs nothing of the simulator, but for the command that starts it', () => {
+    const library = paths.filter((path) => /^dist\/src\/.*\.js$/.test(path))
+    expect(library.filter((path) => neededBy(path).some((other) => !other.startsWith('dist/src/')))).toEqual(['dist/src/cli/main.js'])
+    expect(read('dist/src/cli/main.js')).not.toMatch(/^import .*\/sim\//m)
   })
 
   it('holds every module that another one needs, and exactly the declarations that its entries lead to', () => {
@@ -100,29 +99,17 @@ describe('The tarball', () => {
 
   it('holds every module that is started by its path', () => {
     const sources = paths.filter((path) => /^(?:src|sim)\/.*\.ts$/.test(path))
-    const started = sources.flatMap((path) => {
-      const code = read(path).replace(/^ *(?:\/\*)?\*.*/gm, '')
-      const names = [...code.matchAll(/(?:new URL\('([^']+)\.js|moduleUrl\('([^']+))', import\.meta\.url\)/g)]
-      return names.map(([, worker, program]) => posix.join('dist', posix.dirname(path), `${worker ?? program}.js`))
-    })
+    const started = sources.flatMap((path) => [...read(path).matchAll(/simulatorModule\('([^']+)'\)/g)].map(([, name]) => `dist/sim/${name}.js`))
     expect(started).toEqual(expect.arrayContaining(['dist/sim/parallel/property-worker.js', 'dist/sim/backends/redis/server/main.js']))
     expect(started.filter((path) => !paths.includes(path))).toEqual([])
   })
 
-  it('holds a module without code of its own only if it is an entry or another one imports it', () => {
-    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path))
-    const imported = new Set(modules.flatMap(neededBy))
-    const unused = modules.filter((path) => !imported.has(path) && !read('package.json').includes(`"./${path}"`))
-    expect(unused.filter((path) => onlyForwards(path) || read(path).startsWith('export {};'))).toEqual([])
-    expect(paths.filter((path) => path.endsWith('.js.map') && !paths.includes(path.slice(0, -'.map'.length)))).toEqual([])
-  })
-
   it('holds the licence of the package that is embedded in the thread', () => {
-    expect(read(THREAD)).toContain(read('node_modules/msgpackr/LICENSE'))
+    expect(read(LIBRARY)).toContain(read('node_modules/msgpackr/LICENSE'))
   })
 
   it('holds a source map for every module with code of its own, and the source that it points to', () => {
-    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== THREAD && !onlyForwards(path))
+    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== HELPERS && /^(?!import |export \{|$)/m.test(read(path)))
     expect(modules.filter((path) => !read(path).includes(`sourceMappingURL=${posix.basename(path)}.map`))).toEqual([])
     const maps = modules.map((path) => `${path}.map`)
     const sources = maps.flatMap((path) => JSON.parse(read(path)).sources.map((source) => posix.join(posix.dirname(path), source)))

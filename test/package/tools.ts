@@ -39,7 +39,7 @@ const IMPORTED_LATER = `${program('let Cluster')}import('rollcall').then((rollca
 
 /** The tests that the pages show, as JavaScript; Jest has `it` and `expect` without an import. */
 const TESTS = readFileSync(join(ROOT, 'dist/examples/testing.js'), 'utf8')
-const TESTS_OF_JEST = TESTS.replace(/^import .* from 'vitest';.*\n/m, '')
+const TESTS_OF_JEST = TESTS.replace(/^import .* from "vitest";.*\n/m, '')
 
 /** An ordinary server on one simulated host, and a client on another, through a partition and a crash: each run is the same. */
 const simulated = (load: string, serve: string): string => `import 'rollcall/sim/node'

@@ -5,7 +5,7 @@ import { startThread } from '../../src/net/thread/start.ts'
 import { assertFreshBuild } from '../fresh-build.ts'
 import { ROOT } from '../repository.ts'
 
-export const BUILT: URL = pathToFileURL(join(ROOT, 'dist/src/net/thread/rollcall-thread.js'))
+export const BUILT: URL = pathToFileURL(join(ROOT, 'dist/test/rollcall/src/net/thread/rollcall-thread.js'))
 
 /** The test runner does not compile for worker threads, so the protocol thread runs the built code. */
 export function builtSurroundings(entry: URL = BUILT): ReturnType<typeof realSurroundings> {

@@ -1,6 +1,6 @@
 import { flag, optional } from '../../../src/checks.ts'
 import type { Backend } from '../../service/program.ts'
-import { moduleUrl } from '../entry.ts'
+import { simulatorModule } from '../../location.ts'
 import { checkOptions } from '../options.ts'
 import { findPackage, type Requirement } from '../packages.ts'
 
@@ -31,5 +31,5 @@ export async function redis(options: RedisOptions = {}): Promise<Backend> {
   const { persists = true, crashes = true } = options
   const { directory } = findPackage('redis', JS_REDIS_SERVER)
   const env = { PACKAGE_DIRECTORY: directory, PERSISTS: String(persists) }
-  return { entry: moduleUrl('./server/main', import.meta.url), env, crashes }
+  return { entry: simulatorModule('backends/redis/server/main').href, env, crashes }
 }

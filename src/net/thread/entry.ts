@@ -1,5 +1,5 @@
 /**
- * What the protocol thread runs: a file, or a script. The build (.ci/bundle.mjs) replaces this module with one that holds
+ * What the protocol thread runs: a file, or a script. The build (.ci/rolldown.config.mjs) replaces this module with one that holds
  * the thread's whole code, compressed, so the package never looks for a file.
  */
 export function threadEntry(): URL | string {

@@ -179,7 +179,7 @@ describe('seedsFile', () => {
     ])
     // A member saves at most once a second, so its writer runs in a loop instead.
     const writer = `
-      const { storedFile } = await import(${JSON.stringify(pathToFileURL(join(ROOT, 'dist/src/net/stored-file.js')))})
+      const { storedFile } = await import(${JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/rollcall/src/net/stored-file.js')))})
       const file = storedFile(${JSON.stringify(file)})
       for (let saves = 0; ; saves++) {
         await file.replace(${JSON.stringify(text)})

@@ -39,8 +39,8 @@ it('A service that loops without a pause ends the program, which names it', { ti
 })
 
 it('A halt under a debugger is no endless loop, even right after the start', { timeout: 120_000 }, () => {
-  const script = `import { watchLoops } from '${built('sim/node/watch.js').href}'
-    import { runAs } from '${built('sim/service/owner.js').href}'
+  const script = `import { watchLoops } from '${built('test/rollcall/sim/node/watch.js').href}'
+    import { runAs } from '${built('test/rollcall/sim/service/owner.js').href}'
     watchLoops(100)
     runAs({ name: 'm0' }, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000))`
   const { status, stderr } = spawnSync(
@@ -55,8 +55,8 @@ it.each([
   [2000, null],
   [Infinity, 'SIGKILL'],
 ])('A process that gets no CPU for %d ms, with a patience of 1 s, ends by the signal %s', (ms, signal) => {
-  const script = `import { watchLoops } from '${built('sim/node/watch.js').href}'
-    import { runAs } from '${built('sim/service/owner.js').href}'
+  const script = `import { watchLoops } from '${built('test/rollcall/sim/node/watch.js').href}'
+    import { runAs } from '${built('test/rollcall/sim/service/owner.js').href}'
     watchLoops(1000)
     runAs({ name: 'm0' }, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${ms}))`
   const result = spawnSync(process.execPath, ['--input-type=module', '-e', script], { timeout: 120_000 })

@@ -7,7 +7,7 @@ import { project } from '../node/projects.ts'
 
 const WORKER = `
 import { runInNewContext } from 'node:vm'
-import { serve } from '${built('sim/parallel/thread.js').href}'
+import { serve } from '${built('test/rollcall/sim/parallel/thread.js').href}'
 const kept = []
 serve(async ({ keeps, isBuffer }) => {
   const gc = runInNewContext('typeof gc')

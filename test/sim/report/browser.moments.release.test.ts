@@ -11,7 +11,7 @@ import { answersNode } from '../node/hosts.ts'
 import { Chromium, LAPTOP, MODIFIERS } from './chromium.ts'
 import { deployment } from './planted.ts'
 
-// As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
+// As the build does.
 vi.mock('../../../sim/report/script.ts', async () => ({
   PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript(),
 }))

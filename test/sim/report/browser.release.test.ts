@@ -8,7 +8,7 @@ import { Simulation } from '../../../sim/index.ts'
 import { Chromium, LAPTOP, type Look } from './chromium.ts'
 import { failureOf, pausedHolder, vacantLease } from './planted.ts'
 
-// As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
+// As the build does.
 vi.mock('../../../sim/report/script.ts', async () => ({ PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript() }))
 
 const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) => (['light', 'dark'] as const).map((scheme) => ({ width, scheme })))

@@ -12,7 +12,7 @@ import { Chromium, LAPTOP } from './chromium.ts'
 import { expectTrueOfWholeRun, generatedRun, Lists, namesIn, sidesOf } from './oracle.ts'
 import { drainingRun, faultAfterRemoval, LATE_FAULTS } from './planted.ts'
 
-// As the build does. With `ROLLCALL_BUILT=1`, this has no effect.
+// As the build does.
 vi.mock('../../../sim/report/script.ts', async () => ({
   PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript(),
 }))

@@ -63,7 +63,7 @@ describe('The examples run unchanged', () => {
 
   it('member, without host and port as the README says for separate machines', async () => {
     const entry = save(
-      readFileSync(example('member.js'), 'utf8').replace("host: '127.0.0.1', port: Number(port), ", ''),
+      readFileSync(example('member.js'), 'utf8').replace(/host: "127.0.0.1",\s+port: Number\(port\),/, ''),
     )
     await using sim = new Simulation({ seed: 1, program: (name) => ({ entry, argv: [name, '', 'm0', 'm1'] }) })
     await partitionAndRestart(sim)
