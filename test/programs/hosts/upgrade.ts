@@ -28,6 +28,8 @@ const ROLLOUTS: readonly (readonly [title: string, version: Version, options: ob
 class Site {
   readonly #spaces: Namespaces
   readonly #running = new Map<string, ChildProcess>()
+  /** Key: instance. */
+  readonly versions = new Map<string, Version>()
   /** The last report of each process that has left. */
   readonly departed: Report[] = []
 
@@ -40,12 +42,13 @@ class Site {
     }
   }
 
-  start(host: string, version: Version, options: object): Promise<Report> {
+  async start(host: string, version: Version, options: object): Promise<void> {
     const name = podName(HOSTS.indexOf(host))
     const all = { name, cluster: 'shop', seeds: SEEDS, metadata: ordinaryMetadata(name), ...options }
     const child = this.#spaces.spawn(host, 'upgrade-member.js', [rootOf(version), JSON.stringify(all)])
     this.#running.set(host, child)
-    return request<Report>(child, 'report')
+    const { instance } = await request<Report>(child, 'report')
+    this.versions.set(instance, version)
   }
 
   /** Those that stay must get all that the leaving member has sent. */
@@ -95,7 +98,7 @@ async function checkRollouts(spaces: Namespaces): Promise<void> {
   }
   for (const host of HOSTS) await site.stop(host)
 
-  const { departed } = site
+  const { departed, versions } = site
   assert.deepEqual(
     departed.flatMap(({ problems }) => problems),
     [],
@@ -104,12 +107,16 @@ async function checkRollouts(spaces: Namespaces): Promise<void> {
   let total = 0
   for (const sender of departed) {
     for (const receiver of departed) {
-      const acknowledged = sender.links[receiver.instance]?.acknowledged ?? 0
-      assert.ok((receiver.links[sender.instance]?.received ?? 0) >= acknowledged, 'an acknowledged message is lost')
-      total += acknowledged
+      const { sent = 0, sentInService = 0 } = sender.links[receiver.instance] ?? {}
+      const { received = 0 } = receiver.links[sender.instance] ?? {}
+      const pair = [sender, receiver].map(({ instance }) => versions.get(instance))
+      // 0.19 neither refuses a send() during its leave, nor knows that refusal.
+      const owed = pair.every((version) => version === 'current') ? sent : sentInService
+      assert.ok(received >= owed, `only ${received} of ${owed} messages from ${pair.join(' to ')} have arrived`)
+      total += owed
     }
   }
-  console.log(`  ${departed.length} processes left, none failed, and all ${total} acknowledged messages arrived`)
+  console.log(`  ${departed.length} processes left, none failed, and all ${total} guaranteed messages arrived`)
 }
 
 // The first use builds the release.
