@@ -62,7 +62,7 @@ export class Caller {
   /** Reads the state before the call. */
   #expect(call: string, signal: AbortSignal | undefined) {
     const subject = this.#subject
-    const { refused, outlastsEnd, fails = [], failsInTrouble = [], failsWithKeySource = [] } = CALLS[call]
+    const { refused, outlastsEnd, leaves, fails = [], failsInTrouble = [], failsWithKeySource = [] } = CALLS[call]
     const [{ state }, { check, isCalm: wasCalm }] = [subject.cluster, subject]
     const isRefused = refused === undefined ? false : refused(subject, signal)
     // It may start a handler, which may then make requests.
@@ -72,7 +72,9 @@ export class Caller {
       if (fails.includes(code)) return true
       if (failsInTrouble.includes(code)) return !wasCalm || !subject.isCalm
       if (failsWithKeySource.includes(code)) return subject.hasKeySource
-      if (CALLS[call].failsIfCutShort?.includes(code)) return subject.called.has('close')
+      // `close` also stands for a signal or a timeout of 0.
+      if (leaves && code === 'ROLLCALL_STATE') return subject.called.has('close')
+      if (leaves && code === 'ROLLCALL_TIMEOUT') return subject.called.has('close') || subject.hasStuckQueue
       if (code !== 'ROLLCALL_STATE') return false
       const hasEnded = subject.isEnding && !subject.mustBeDraining
       const isInterrupted = refused !== undefined && !outlastsEnd && (hasEnded || refused(subject) === true)

@@ -18,8 +18,8 @@ export interface Call {
   readonly failsInTrouble?: readonly ErrorCode[]
   /** Those with which it may fail if `keys` is a function. */
   readonly failsWithKeySource?: readonly ErrorCode[]
-  /** Those with which it may fail if close(), a signal or a timeout of 0 has cut the leave short. */
-  readonly failsIfCutShort?: readonly ErrorCode[]
+  /** It rejects if the leave drops accepted messages. */
+  readonly leaves?: true
   readonly takesSignal?: true
   /** It may stay open until its signal aborts or the cluster closes. */
   readonly waits?: true
@@ -49,8 +49,7 @@ const unlessStarted: Refusal = (s) =>
 const NO_REPLY: ErrorCode[] = ['ROLLCALL_TIMEOUT', 'ROLLCALL_NO_MEMBER']
 
 const REQUEST = { refused: unlessBoundOrWhenDrained, takesSignal: true, failsInTrouble: NO_REPLY } as const
-/** A leave rejects if it drops accepted messages. */
-const LEAVE = { ends: 'cluster', failsIfCutShort: ['ROLLCALL_STATE', 'ROLLCALL_TIMEOUT'] } as const
+const LEAVE = { ends: 'cluster', leaves: true } as const
 const POOL_CALL = { refused: whenPoolClosed, takesSignal: true, failsInTrouble: NO_REPLY } as const
 const KEY_CHANGE = { refused: whenClosed, failsWithKeySource: ['ROLLCALL_KEY'] } as const
 
@@ -178,9 +177,13 @@ const TOPICS: Record<string, Call> = {
   'Topic.publish': { run: (s) => publish(s, 0), refused: unlessStarted, covers: ['Cluster.topic'] },
   'Topic.publish of 400 kB': { run: (s) => publish(s, 400_000), refused: unlessStarted, isLarge: true },
   'Topic.publish to its own stuck subscriber': {
-    run: ({ cluster }) => {
-      const topic = cluster.topic('own')
-      topic.subscribe(never, { local: true, concurrency: 1 })
+    run: (s) => {
+      const topic = s.cluster.topic('own')
+      const hang = () => {
+        s.hasStuckQueue = true
+        return never()
+      }
+      topic.subscribe(hang, { local: true, concurrency: 1 })
       return Promise.all([1, 2, 3].map(() => topic.publish(new Uint8Array(150_000))))
     },
     refused: unlessStarted,

@@ -55,6 +55,8 @@ export class Subject {
   hasEmittedClose = false
   /** Whether its accepted work has ended, and no call has given it more since. */
   isDrained = false
+  /** Whether messages may wait behind a handler that never ends. */
+  hasStuckQueue = false
   /** How many jobs and calls are open for which a leave must wait. */
   #awaited = 0
   #number = 0
