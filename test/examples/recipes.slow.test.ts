@@ -32,7 +32,7 @@ const ENV = { NAME: 'a', HOST: '127.0.0.1', ROLLCALL_KEY: ORDINARY_KEY }
 
 /** The source of a recipe, with imports that work from any folder. */
 function sourceOf(path) {
-  return read(path).replaceAll("from './", `from '${pathToFileURL(join(ROOT, dirname(path))).href}/`)
+  return read(path).replaceAll(/(?<=from ['"])\.(?=\/)/g, () => pathToFileURL(join(ROOT, dirname(path))).href)
 }
 
 /** Runs a recipe, and exports its cluster. Some bind the loopback address, so the peer is in the same process. */
