@@ -6,7 +6,7 @@ import { SimulationError } from '../../kernel/errors.ts'
 import { findPackage, type Requirement } from '../packages.ts'
 import type { ServerConfig } from './config.ts'
 
-const PGVECTOR: Requirement = { name: '@electric-sql/pglite-pgvector', version: '0.1.3', accepts: /^0\.1\./ }
+const PGVECTOR: Requirement = { name: '@electric-sql/pglite-pgvector', version: '0.2.0', accepts: /^0\.[12]\./ }
 const BUILT_IN = 'plpgsql'
 
 /** `directory` is PGlite's. Like {@link findPackage}, it must be called before the first `await`. */
