@@ -74,14 +74,15 @@ const CHECKS = {
   async 'so does one before its start, or in a scenario'() {
     const warnings = []
     process.on('warning', ({ message }) => warnings.push(message))
-    const hosts = { program, backends: { redis: server } }
+    // Another name, since an identical warning comes only once.
+    const hosts = { program, backends: { cache: server } }
     const sim = new Simulation({ seed: 1, members: 1, ...hosts })
-    sim.fillDisk('redis', 1313)
+    sim.fillDisk('cache', 1313)
     await sim.run(1237)
-    const steps = [{ atMs: 713, do: 'slow-disk', host: 'redis', forMs: 1313, byMs: 7 }]
-    await play({ seed: 1, members: 1, backends: ['redis'], steps }, hosts)
+    const steps = [{ atMs: 713, do: 'slow-disk', host: 'cache', forMs: 1313, byMs: 7 }]
+    await play({ seed: 1, members: 1, backends: ['cache'], steps }, hosts)
     await sleep(0)
-    assert.match(warnings.join('\n'), /^fillDisk\(\) does not affect.*redis.\nslowDisk\(\) does not affect.*redis.$/)
+    assert.match(warnings.join('\n'), /^fillDisk\(\) does not affect.*cache.\nslowDisk\(\) does not affect.*cache.$/)
   },
   async 'a failover frees blocked reads and subscriptions'() {
     const { sim, send } = await started()
