@@ -34,7 +34,8 @@ describe('Beside fast-check', () => {
     using project = await projectWith(`fast-check@${version}`)
     await output(project.folder, process.execPath, 'arbitraries.mjs')
     project.link('@types/node')
-    project.write('scenarios.mts', TYPED_SCENARIOS)
+    // As the manual says for versions before 5.
+    project.write('scenarios.mts', TYPED_SCENARIOS.replaceAll('fc.property(', 'fc.asyncProperty('))
     const tsc = [
       `${ROOT}/node_modules/typescript/bin/tsc`,
       ...'--noEmit --strict --module nodenext --types node'.split(' '),
