@@ -4,7 +4,7 @@ import { output, Project } from './packed.ts'
 /** What a new project gets today. Updating these is a step of every release. */
 export const CURRENT = {
   npm: '12.2.3',
-  pnpm: '12.31.0',
+  pnpm: '12.32.0',
   '@yarnpkg/cli-dist': '4.19.0',
   bun: '1.5.0',
   'fast-check': '5.0.1',
@@ -14,7 +14,7 @@ export const CURRENT = {
   typescript: '7.1.2',
   '@types/node': '26.6.13',
   tsx: '4.23.18',
-  deno: '2.9.10',
+  deno: '2.9.11',
 } as const
 
 /** The package's name with its pinned version, as npm and npx take it. */
