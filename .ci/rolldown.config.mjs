@@ -173,7 +173,7 @@ async function threadModule() {
   const input = sourceOf('src/net/thread/rollcall-thread')
   await using build = await rolldown({ ...COMMON, input, external: [], plugins: [stub, sources] })
   // Names are kept for stack traces.
-  const minify = { compress: false, mangle: false }
+  const minify = { compress: { keepNames: { function: true, class: true } }, mangle: false }
   const [{ code, moduleIds }] = (await build.generate({ format: 'cjs', minify, comments: false })).output
   // Runtimes and flags decide whether evaluated code is a script or a module, so it relies on neither.
   const script = `((require) => {'use strict';${code}\n})((id) => process.getBuiltinModule(id))`

@@ -1,7 +1,6 @@
 /** The memory limits of this process, and how much of them is in use. */
 import { totalmem } from 'node:os'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
-import { resourceLimits } from 'node:worker_threads'
 import type { MemoryLimits } from '../protocol/tools/memory.ts'
 import type { Collections, HeapUse } from '../surroundings.ts'
 
@@ -84,7 +83,7 @@ function youngBytes(containerBytes: number): number {
 function defaultSemiMib(containerBytes: number): number {
   const heapMib = flag('max-heap-size')
   if (heapMib !== undefined) return Math.min(32, Math.max(2, heapMib / 32))
-  const workerMib = resourceLimits?.maxYoungGenerationSizeMb
+  const workerMib = process.getBuiltinModule('node:worker_threads').resourceLimits?.maxYoungGenerationSizeMb
   if (workerMib) return workerMib / 3
   return containerBytes <= 512 * MIB ? 2 : Math.min(32, containerBytes / MIB / 128)
 }

@@ -1,5 +1,4 @@
 /** Reads the system's settings without a permission prompt. In a terminal, Deno would block the process until someone answers. */
-import { readFileSync } from 'node:fs'
 
 type Permission =
   | { readonly name: 'read'; readonly path: string }
@@ -18,7 +17,8 @@ export function isGranted(permission: Permission): boolean {
 /** Throws where Deno would prompt. */
 export function readSystemFile(path: string): string {
   if (!isGranted({ name: 'read', path })) throw new Error(`reading ${path} needs --allow-read`)
-  return readFileSync(path, 'utf8')
+  // An import would evaluate the module's lazy parts too, such as its streams.
+  return process.getBuiltinModule('node:fs').readFileSync(path, 'utf8')
 }
 
 /** Throws where Deno would prompt. */

@@ -33,13 +33,11 @@ describe('O1 The wait for a CPU in a delay of 130 ms', () => {
     expect([meter(130), meter(130)]).toEqual([0, expected])
   })
 
-  it('is none of a real blocking call, if schedstat cannot be read', async () => {
-    vi.resetModules()
-    vi.doMock('node:fs', () => ({ readFileSync: undefined }))
-    const meter = (await import('../../src/net/cpu-wait.ts')).cpuWaitMeter()
-    vi.doUnmock('node:fs')
-    // Test files share a module cache, which now holds modules that are bound to the mock.
-    vi.resetModules()
+  it('is none of a real blocking call, if schedstat cannot be read', () => {
+    using _ = vi.spyOn(process.getBuiltinModule('node:fs'), 'readFileSync').mockImplementation(() => {
+      throw new Error('ENOENT')
+    })
+    const meter = cpuWaitMeter()
     const usage = vi.spyOn(process, 'resourceUsage').mockReturnValue(process.resourceUsage())
     meter(130)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 130)
