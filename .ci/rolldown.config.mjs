@@ -40,8 +40,9 @@ export const INTERNALS = 'test/rollcall'
 const COMMON = {
   platform: 'node',
   tsconfig: false,
-  transform: { target: 'node26' },
-  external: (id, _importer, isResolved) => !isResolved && !id.startsWith('.'),
+  // Without `using`, so that an older Node can parse the package, and is told which version it needs.
+  transform: { target: 'es2025' },
+  external: (id, _importer, isResolved) => !isResolved && !/^(?:\.|@oxc-project\/runtime\/)/.test(id),
   makeAbsoluteExternalsRelative: false,
   preserveEntrySignatures: 'strict',
   checks: { bundlerTimings: false },
@@ -78,10 +79,13 @@ const embedded = new Map()
 const sources = {
   name: 'sources',
   // `sideEffects` in package.json is about the built files.
-  load: async (id) => ({
-    code: EMBEDDED.has(id) ? await embedded.getOrInsertComputed(id, EMBEDDED.get(id)) : readFileSync(id, 'utf8'),
-    moduleSideEffects: true,
-  }),
+  load: {
+    filter: { id: /\.ts$/ },
+    handler: async (id) => ({
+      code: EMBEDDED.has(id) ? await embedded.getOrInsertComputed(id, EMBEDDED.get(id)) : readFileSync(id, 'utf8'),
+      moduleSideEffects: true,
+    }),
+  },
 }
 
 /**
@@ -155,6 +159,8 @@ export function programs() {
   return {
     ...COMMON,
     input: [...names, ...internals].map(sourceOf),
+    // A helper for `using` would keep an example from running in another folder.
+    transform: { target: 'node26' },
     plugins: [built([...LIBRARY_ENTRIES, ...SIMULATOR_ENTRIES], ifTest), sources, lineMaps],
     output: {
       ...OUTPUT,

@@ -9,7 +9,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
 const LIBRARY = 'dist/src/library.js'
 /** The bundler's own, which have no source. */
-const HELPERS = 'dist/src/rolldown-runtime.js'
+const HELPERS = ['dist/src/rolldown-runtime.js', 'dist/src/usingCtx.js']
 
 /** The size that `npm pack` reports, and the bytes that the next release may add on purpose. */
 const LAST_TARBALL = { release: '0.19', bytes: 3_977_351, acceptedBytes: 0 }
@@ -109,7 +109,7 @@ describe('The tarball', () => {
   })
 
   it('holds a source map for every module with code of its own, and the source that it points to', () => {
-    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== HELPERS && /^(?!import |export \{|$)/m.test(read(path)))
+    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && !HELPERS.includes(path) && /^(?!import |export \{|$)/m.test(read(path)))
     expect(modules.filter((path) => !read(path).includes(`sourceMappingURL=${posix.basename(path)}.map`))).toEqual([])
     const maps = modules.map((path) => `${path}.map`)
     const sources = maps.flatMap((path) => JSON.parse(read(path)).sources.map((source) => posix.join(posix.dirname(path), source)))
