@@ -213,7 +213,9 @@ export class Subject {
 
   #inHandler(name: string, detail = ''): unknown {
     this.check(!this.hasEmittedClose || name === 'onHandlerError', `"${name}" comes after the event "close" ${detail}`)
-    return this.failures.end(name, this.#visit(name))
+    const ending = this.#visit(name)
+    if (name === 'limited subscriber' && ending === 'hangs') this.hasStuckQueue = true
+    return this.failures.end(name, ending)
   }
 
   checkList(): void {
