@@ -73,8 +73,8 @@ export class Caller {
       if (failsInTrouble.includes(code)) return !wasCalm || !subject.isCalm
       if (failsWithKeySource.includes(code)) return subject.hasKeySource
       // `close` also stands for a signal or a timeout of 0.
-      if (leaves && code === 'ROLLCALL_STATE') return subject.called.has('close')
-      if (leaves && code === 'ROLLCALL_TIMEOUT') return subject.called.has('close') || subject.hasStuckQueue
+      if (leaves && ['ROLLCALL_STATE', 'ROLLCALL_TIMEOUT'].includes(code))
+        return subject.called.has('close') || subject.hasStuckQueue
       if (code !== 'ROLLCALL_STATE') return false
       const hasEnded = subject.isEnding && !subject.mustBeDraining
       const isInterrupted = refused !== undefined && !outlastsEnd && (hasEnded || refused(subject) === true)

@@ -35,6 +35,7 @@ const RECHECK_MS = 1000
 const RUNTIME_STEP_MS = 100
 
 const DROPPED = 'has dropped accepted messages that never reached their handler'
+const LET_FINISH = 'let the leave finish, and do not await it in a handler that other messages wait for'
 const NO_AWAIT = '; a handler must not await leave()'
 
 interface DrainContext {
@@ -285,7 +286,7 @@ export class Drain {
           'ROLLCALL_TIMEOUT',
           cutMessage(`${unfinished || 'its handlers'}, and ${DROPPED}`, undefined, NO_AWAIT),
         ] as const)
-      : (['ROLLCALL_STATE', `the cluster has closed during its leave, and ${DROPPED}; let the leave finish`] as const)
+      : (['ROLLCALL_STATE', `the cluster has closed during its leave, and ${DROPPED}; ${LET_FINISH}`] as const)
     this.#failure = new RollcallError(code, message)
     this.#context.warn({ kind: 'leave-cut' }, code, message)
   }

@@ -115,6 +115,34 @@ it('A loop that calls leave() and goes on finishes the messages behind that one'
   expect(saved).toEqual(range(4))
 })
 
+it.each([
+  ['awaits leave() drops', true, [], expect.stringContaining('do not await it in a handler')],
+  ['calls leave() and returns finishes', false, [1, 2], 'left'],
+])('A subscriber that %s the messages behind that one', async (_, isAwaited, expected, outcome) => {
+  const { sim, caller, worker } = await startWorkers()
+  const saved = []
+  let result
+  const leave = () =>
+    worker
+      .leave()
+      .then(
+        () => 'left',
+        ({ message }) => message,
+      )
+      .then((text) => (result = text))
+  const work = async (data) => {
+    if (data === 'slow') await sleepIn(sim, 100)
+    else if (data !== 'stop') saved.push(data)
+    else if (isAwaited) await leave()
+    else void leave()
+  }
+  worker.topic('rows').subscribe(work, { concurrency: 1 })
+  await sim.run(1000)
+  for (const data of ['slow', 'stop', 1, 2]) void caller.topic('rows').publish(data)
+  await sim.runUntil(() => result !== undefined)
+  expect([saved, result]).toEqual([expected, outcome])
+})
+
 it('An iterator that nobody reads does not delay a leave', async () => {
   const { worker, stop } = await startWorkers()
   worker.events()[Symbol.asyncIterator]()
