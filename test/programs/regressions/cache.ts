@@ -6,8 +6,8 @@ import { CHOICES } from './conditions.ts'
 import type { Measures } from './observations.ts'
 
 const MEASURING_MODULES = [
-  '../../../sim/scenario/dice.js',
-  '../../../sim/scenario/scenario.js',
+  '../../rollcall/sim/scenario/dice.js',
+  '../../rollcall/sim/scenario/scenario.js',
   'measure.js',
   'members.js',
   'observations.js',
