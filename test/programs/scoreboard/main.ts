@@ -24,7 +24,7 @@ import { cellOf, regressions, scoreOf } from './score.ts'
 import { SITUATIONS } from './situations.ts'
 
 const MEASURING_MODULES = [
-  '../../../sim/kernel/random.js',
+  '../../rollcall/sim/kernel/random.js',
   '../../ordinary.js',
   '../bench/pool-load.js',
   'play.js',
