@@ -48,7 +48,7 @@ cpSync(join(ROOT, 'test/sim/node/packages/programs'), project.folder, { recursiv
 for (const node of values.node ?? [process.execPath]) {
   console.log(`Node ${(await output(ROOT, node, '--version')).trim()}`)
   if (!values.short && positionals.length === 0) {
-    const compiler = import.meta.resolve('../../../../sim/node/modules/compile.js')
+    const compiler = import.meta.resolve('../../../rollcall/sim/node/modules/compile.js')
     console.log(await output(project.folder, node, '--experimental-vm-modules', 'conformance.mjs', compiler))
   }
   for (const program of programs) {
