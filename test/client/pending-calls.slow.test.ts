@@ -108,7 +108,7 @@ it('A batch of light calls fills beside a cache that fills as gradually', async 
 })
 
 it('Long polls that come and go are all taken while a cache fills', async () => {
-  const loads = fc.record({ polls: fc.integer({ min: 100, max: 500 }), percent: fc.integer({ min: 50, max: 85 }) })
+  const loads = fc.record({ polls: fc.integer({ min: 1, max: 500 }), percent: fc.integer({ min: 50, max: 85 }) })
   const property = fc.property(heaps, loads, ({ limitBytes }, { polls, percent }) => {
     const { allocate, begin, end } = modelledHeap(limitBytes, 0)
     let refused = 0
@@ -119,5 +119,8 @@ it('Long polls that come and go are all taken while a cache fills', async () => 
     }
     expect(refused).toBe(0)
   })
-  await fc.assert(property, { numRuns: 40 })
+  // With 64 to 126 polls, the heap is read once in each round, and always at the same number of calls.
+  const limit = { limitBytes: 64 * MIB, ownShare: 0 }
+  const examples = [64, 100, 126].map((polls) => [limit, { polls, percent: 85 }])
+  await fc.assert(property, { numRuns: 40, examples })
 })

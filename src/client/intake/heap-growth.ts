@@ -40,7 +40,7 @@ export class HeapGrowth {
     this.#jumpBytes = totalBytes <= this.#baseBytes ? 0 : Math.max(this.#jumpBytes, grownBytes)
     if (totalBytes <= this.#baseBytes) this.#piledBytes = 0
     else if (heldBytes < this.#heldBytes) this.#piledBytes *= heldBytes / this.#heldBytes
-    else this.#piledBytes += Math.max(0, grownBytes)
+    else if (heldBytes > this.#heldBytes) this.#piledBytes += Math.max(0, grownBytes)
     this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
     if (begunBytes > 0 && this.#position >= 0) {
       // A step is counted net of the calls that end meanwhile.
