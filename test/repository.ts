@@ -1,6 +1,6 @@
 /** Where the repository is, and what is in it, for tests that read its files or run its programs. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /** One folder further up where this file was built into `dist`. */
@@ -27,4 +27,11 @@ export function repositoryFiles(): readonly string[] {
 /** A text file of the repository, with LF whatever the checkout has. */
 export function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8').replaceAll('\r\n', '\n')
+}
+
+/** What a file imports: packages by name, and other files by their path in the repository. */
+export function importsOf(path: string): readonly string[] {
+  const statements = read(path).matchAll(/^(?:import|export)\b[^'"=()]*?\bfrom '([^']+)'|^import '([^']+)'/gm)
+  const specifiers = [...statements].map((match) => match[1] ?? (match[2] as string))
+  return specifiers.map((to) => (to.startsWith('.') ? posix.join(path, '..', to) : to))
 }

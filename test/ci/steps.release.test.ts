@@ -14,7 +14,7 @@ const LIST_FILES = String.raw`
     for (( ; $#; )); do
       case $1 in
         vitest | release_tests | campaigns) "$@"; return ;;
-        test:all) npx vitest list --filesOnly --config test/vitest.config.ts --mode all ;;
+        test | test:*) npx vitest list --filesOnly --config test/vitest.config.ts --mode "$(cut -d : -f 2 <<<"$1")" ;;
       esac
       shift
     done
