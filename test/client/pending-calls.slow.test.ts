@@ -31,8 +31,9 @@ function modelledHeap(limitBytes, ownBytes) {
     allocate(heldBytes)
     return true
   }
-  function end(count) {
-    for (const { call, heldBytes } of open.splice(0, count)) {
+  /** Ends the oldest calls, or those from the given index. */
+  function end(count, from = 0) {
+    for (const { call, heldBytes } of open.splice(from, count)) {
       calls.onSettled(call)
       heap.liveBytes -= heldBytes
       heap.garbageBytes += heldBytes
@@ -74,6 +75,28 @@ it('Nor do calls that end more slowly than they begin', async () => {
   })
   const creeping = [{ limitBytes: 256 * MIB, ownShare: 0.05 }, 1040, { fitting: 100, ending: 9 }] as const
   await fc.assert(property, { numRuns: 40, examples: [[...creeping]] })
+})
+
+it('Nor do hung calls that arrive in bursts of quick ones', async () => {
+  const bursts = fc.record({
+    fitting: fc.integer({ min: 300, max: 600 }),
+    quick: fc.integer({ min: 1, max: 10 }),
+    every: fc.integer({ min: 1, max: 3 }),
+  })
+  const property = fc.property(heaps, estimates, bursts, ({ limitBytes }, estimate, { fitting, quick, every }) => {
+    const { heap, clock, begin, end } = modelledHeap(limitBytes, 0)
+    let hung = 0
+    for (let round = 0; round < 1.5 * fitting * every && heap.peakBytes < limitBytes; round++, clock.now += 100) {
+      if (round % every === 0 && begin(estimate, limitBytes / fitting)) hung++
+      for (let call = 0; call < quick; call++) begin(estimate, estimate)
+      end(quick, hung)
+    }
+    expect(heap.peakBytes).toBeLessThan(limitBytes)
+  })
+  const small = { limitBytes: 64 * MIB, ownShare: 0 }
+  const growsBetweenEqualReadings = [small, 1040, { fitting: 100, quick: 7, every: 3 }]
+  const readsOnlyQuickCalls = [small, 1040, { fitting: 450, quick: 7, every: 3 }]
+  await fc.assert(property, { numRuns: 40, examples: [growsBetweenEqualReadings, readsOnlyQuickCalls] })
 })
 
 it("A batch that needs under half of the free heap fills, whenever the service's own data has loaded", async () => {

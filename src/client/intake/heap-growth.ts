@@ -19,6 +19,8 @@ export class HeapGrowth {
   #jumpBytes = 0
   /** What it has grown while their number rose, less the share of those that have ended. */
   #piledBytes = 0
+  /** What it has grown since their number last changed. That counts as theirs only if the number rises next. */
+  #undecidedBytes = 0
   /** Of the latest reading. */
   #heldBytes = 0
   #totalBytes = Infinity
@@ -38,15 +40,20 @@ export class HeapGrowth {
     const grownBytes = totalBytes - this.#totalBytes
     const begunBytes = position - this.#position
     this.#jumpBytes = totalBytes <= this.#baseBytes ? 0 : Math.max(this.#jumpBytes, grownBytes)
+    const undecidedBytes = this.#undecidedBytes + Math.max(0, grownBytes)
+    this.#undecidedBytes = 0
     if (totalBytes <= this.#baseBytes) this.#piledBytes = 0
     else if (heldBytes < this.#heldBytes) this.#piledBytes *= heldBytes / this.#heldBytes
-    else if (heldBytes > this.#heldBytes) this.#piledBytes += Math.max(0, grownBytes)
+    else if (heldBytes > this.#heldBytes) this.#piledBytes += undecidedBytes
+    else this.#undecidedBytes = undecidedBytes
     this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
     if (begunBytes > 0 && this.#position >= 0) {
       // A step is counted net of the calls that end meanwhile.
-      const addedBytes = heldBytes > this.#heldBytes ? heldBytes - this.#heldBytes : begunBytes
+      const hasRisen = heldBytes > this.#heldBytes
+      const addedBytes = hasRisen ? heldBytes - this.#heldBytes : begunBytes
       const safeBytes = grownBytes > 0 ? (addedBytes * STEP_SHARE * (limitBytes - usedBytes)) / grownBytes : Infinity
-      this.stepBytes = Math.max(1, Math.min(STEP_BYTES, 2 * this.stepBytes, safeBytes))
+      // Calls that have ended say nothing about the size of those that stay.
+      this.stepBytes = Math.max(1, Math.min(STEP_BYTES, (hasRisen ? 2 : 1) * this.stepBytes, safeBytes))
     }
     this.#totalBytes = totalBytes
     this.#position = position

@@ -12,8 +12,10 @@ const PAUSES_MS: readonly number[] = [2000, 30_000]
 /** The share of the free heap by which the process may grow in a trial. */
 const TRIAL_SHARE = 1 / 8
 
-/** No call of a trial begins in a fuller heap. */
-const FULLEST = 7 / 8
+/** In such a heap, calls no longer get the benefit of the doubt. */
+export function isNearlyFull({ usedBytes, limitBytes }: HeapUse): boolean {
+  return usedBytes > (7 / 8) * limitBytes
+}
 
 export class HeapTrials {
   #count = 0
@@ -22,8 +24,9 @@ export class HeapTrials {
   #pausedAt: number | undefined
 
   /** Whether a call may begin, although the growth so far forbids it. */
-  allows({ usedBytes, limitBytes, totalBytes }: HeapUse, now: number): boolean {
-    if (usedBytes > FULLEST * limitBytes) return false
+  allows(heap: HeapUse, now: number): boolean {
+    if (isNearlyFull(heap)) return false
+    const { usedBytes, limitBytes, totalBytes } = heap
     this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
     if (totalBytes - this.#baseBytes >= TRIAL_SHARE * (limitBytes - usedBytes)) {
       this.#pausedAt ??= now

@@ -6,7 +6,7 @@
  */
 import type { Surroundings } from '../../surroundings.ts'
 import { HeapGrowth, LEAST_BYTES, STEP_BYTES } from './heap-growth.ts'
-import { HeapTrials } from './heap-trials.ts'
+import { HeapTrials, isNearlyFull } from './heap-trials.ts'
 
 const MIB = 1024 * 1024
 
@@ -70,6 +70,9 @@ export class PendingCalls {
     if (2 * youngerBytes > this.#heldBytes && this.#heldBytes > STEP_BYTES) this.#backlogAt = this.#surroundings.now()
     this.#remove(call)
     if (youngerBytes > 0 || !this.#isRefusing || this.#surroundings.now() < this.#backlogAt + BACKLOG_MS) return
+    // A quick call among hung ones looks the same, and each such mistake gives them half of the free heap.
+    const heap = this.#surroundings.heap?.()
+    if (heap !== undefined && isNearlyFull(heap)) return
     this.#droppedPosition = this.#position
     this.#heldBytes = 0
     this.#forgetGrowth()
