@@ -1,6 +1,6 @@
 /** Properties of the rule for pending calls. No seed reaches it, since the simulator has no heap. */
 import * as fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { PendingCalls } from '../../src/client/intake/pending-calls.ts'
 
 const MIB = 1024 * 1024
@@ -146,4 +146,18 @@ it('Long polls that come and go are all taken while a cache fills', async () => 
   const limit = { limitBytes: 64 * MIB, ownShare: 0 }
   const examples = [64, 100, 126].map((polls) => [limit, { polls, percent: 85 }])
   await fc.assert(property, { numRuns: 40, examples })
+})
+
+it('A debouncer that a nearly full heap has stopped goes on once its promises are collected', () => {
+  const cleanups = []
+  vi.stubGlobal('FinalizationRegistry', function (cleanup) {
+    return { register: (_promise, call) => cleanups.push(() => cleanup(call)) }
+  })
+  onTestFinished(() => vi.unstubAllGlobals())
+  const { allocate, begin } = modelledHeap(128 * MIB, 100 * MIB)
+  let dropped = 0
+  for (; dropped < 1000 && begin(1040, 0); dropped++) allocate(30_000)
+  expect(dropped).toBeLessThan(1000)
+  for (const cleanup of cleanups) cleanup()
+  expect(Array.from({ length: 1000 }, () => begin(1040, 0))).not.toContain(false)
 })

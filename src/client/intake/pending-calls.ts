@@ -17,7 +17,7 @@ const GROWTH_BYTES = 128 * MIB
 const HEAP_SHARE = 2 / 3
 
 /** Beyond this estimate, each further call is discounted if its promise is garbage-collected. */
-const WATCHED_BYTES = MIB
+const WATCHED_BYTES = 64 * 1024
 
 /** A handler works through a backlog if one of its older calls has settled within this time. */
 const BACKLOG_MS = 5000
