@@ -39,17 +39,17 @@ export class HeapGrowth {
   onReading({ usedBytes, limitBytes, totalBytes }: HeapUse, position: number, heldBytes: number): void {
     const grownBytes = totalBytes - this.#totalBytes
     const begunBytes = position - this.#position
+    const hasRisen = heldBytes > this.#heldBytes
     this.#jumpBytes = totalBytes <= this.#baseBytes ? 0 : Math.max(this.#jumpBytes, grownBytes)
     const undecidedBytes = this.#undecidedBytes + Math.max(0, grownBytes)
     this.#undecidedBytes = 0
     if (totalBytes <= this.#baseBytes) this.#piledBytes = 0
     else if (heldBytes < this.#heldBytes) this.#piledBytes *= heldBytes / this.#heldBytes
-    else if (heldBytes > this.#heldBytes) this.#piledBytes += undecidedBytes
+    else if (hasRisen) this.#piledBytes += undecidedBytes
     else this.#undecidedBytes = undecidedBytes
     this.#baseBytes = Math.min(this.#baseBytes, totalBytes)
     if (begunBytes > 0 && this.#position >= 0) {
       // A step is counted net of the calls that end meanwhile.
-      const hasRisen = heldBytes > this.#heldBytes
       const addedBytes = hasRisen ? heldBytes - this.#heldBytes : begunBytes
       const safeBytes = grownBytes > 0 ? (addedBytes * STEP_SHARE * (limitBytes - usedBytes)) / grownBytes : Infinity
       // Calls that have ended say nothing about the size of those that stay.
