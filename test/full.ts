@@ -1,4 +1,4 @@
-/** Long simulations run with one seed and at small sizes. `npm run test:search` sets `ROLLCALL_FULL=1`, which adds the rest. */
+/** Long simulations run with one seed and at small sizes. A full run sets `ROLLCALL_FULL=1`, which adds the rest. */
 export const IS_FULL: boolean = process.env['ROLLCALL_FULL'] === '1'
 
 /** All of the cases in a full run, otherwise the first `count`. */
