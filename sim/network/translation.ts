@@ -18,8 +18,8 @@ import { type Address, addressText } from '../../src/protocol/types.ts'
 /** After this time without a datagram a flow is forgotten. */
 export const FLOW_MS = 30_000
 
-/** Beyond this many flows, those that are over are dropped from the tables. */
-const FLOWS_SWEPT = 4096
+/** Expired flows are not dropped from a smaller table. */
+const MIN_SWEEP_SIZE = 4096
 
 /** Where a router looks for a port if the sender's own is taken. */
 const FIRST_SPARE_PORT = 1024
@@ -41,7 +41,7 @@ export interface Inner {
 }
 
 export class Translation {
-  /** Key: outer address and the other side's. Bound: see {@link FLOWS_SWEPT}, and what is sent within {@link FLOW_MS}. */
+  /** Key: outer address and the other side's. Bound: twice the flows that had not expired at the last sweep. */
   readonly #inwards = new Map<string, Flow>()
   /** The same flows. Key: host, its port, and the other side's address. */
   readonly #outwards = new Map<string, Flow>()
@@ -49,6 +49,7 @@ export class Translation {
   readonly #ports = new Map<string, Inner>()
   /** Key: the forwarded address. `next` counts its flows. Bound: as many as were set. */
   readonly #forwards = new Map<string, { readonly machines: readonly Machine[]; next: number }>()
+  #sweepSize = MIN_SWEEP_SIZE
 
   /** Leads ports of the router to ports of the host, in place of those that led to it before. Key: the router's port. */
   lead(router: string, ports: Readonly<Record<string, number>>, machine: Machine): void {
@@ -100,7 +101,10 @@ export class Translation {
   }
 
   #add(flow: Flow, other: Address): Flow {
-    if (this.#inwards.size >= FLOWS_SWEPT) this.#forget(({ lastMs }) => lastMs + FLOW_MS < flow.lastMs)
+    if (this.#inwards.size >= this.#sweepSize) {
+      this.#forget(({ lastMs }) => lastMs + FLOW_MS < flow.lastMs)
+      this.#sweepSize = Math.max(MIN_SWEEP_SIZE, 2 * this.#inwards.size)
+    }
     this.#inwards.set(outsideKey(flow.outer, other), flow)
     this.#outwards.set(insideKey(flow.machine, flow.port, other), flow)
     return flow
