@@ -139,10 +139,11 @@ export class Group {
     if (role !== before) {
       // Two members that become hosts together must not rely on having seen each other idle.
       if (role === 'host') for (const peer of this.#peers.values()) peer.askAgain(this.#shared.nextSerial())
-      this.#post({ type: 'role', name: this.#name, serial: this.#shared.nextSerial(), role })
       // These do not wait for earlier statements, since the member may be about to end.
       if (before === 'host')
         for (const peer of this.#peers.values()) if (peer.session !== undefined) this.#send(peer, 0)
+      // Last, since the layer repeats a close under this serial, and a peer ignores what is older than a statement.
+      this.#post({ type: 'role', name: this.#name, serial: this.#shared.nextSerial(), role })
     }
     if (role === 'closed' && this.settings === undefined) this.#shared.onUnused(this.#name)
     this.wake()

@@ -297,6 +297,19 @@ describe('Traffic', () => {
     expect(await hosts.observe(urls(4001), 1000)).toEqual(STEADY)
   })
 
+  it('ends after a member that has closed its tasks lists a paused host again', async () => {
+    await using hosts = hostsOf({ members: 2 })
+    const { sim } = hosts
+    await sim.run(1000)
+    sim.pause(A, 15_000)
+    hosts.close(B)
+    await sim.run(25_000)
+    expect(sim.cluster(B).stats().leaves.failed).toBe(1)
+    const before = hosts.bytes()
+    expect(await hosts.observe(urls(60), 30_000)).toEqual(STEADY)
+    expect(hosts.bytes()).toBe(before)
+  })
+
   it('hardly grows, and seeks no relay, when replies are suddenly slow', async () => {
     async function costAt(latencyMs) {
       await using hosts = hostsOf({ members: 4, keys: () => undefined, warm: true })
