@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { playerOf } from '../sim/plans.ts'
 
-it.each([5251, 5761, 18_171, 23_304, 24_041, 24_233, 619_469, 950_187, 951_581, 9_191_156, 39_000_828])(
+it.each([5251, 5761, 18_171, 23_304, 24_041, 24_233, 619_469, 950_187, 951_581, 9_191_156, 39_000_828, 84_059_914])(
   'The scenario of seed %i passes',
   async (seed) => {
     const { outcome } = await playerOf({ ordinaryMembers: true })({ seed })

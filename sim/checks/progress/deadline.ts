@@ -75,7 +75,9 @@ export class Deadline {
     const isTold =
       warnedMs !== undefined && (warnedMs >= this.#arrivedMs || warnedMs >= pending.atMs - WARNING_LASTS_MS)
     if (this.#reach === 'none' && isTold) return undefined
-    if (this.#reach === 'poor' || world.nowMs <= this.#steadyMs + boundMs) {
+    // A link that drops only large datagrams may carry earlier data, and the wait for the warning begins after that.
+    const sinceMs = Math.max(this.#steadyMs, this.#reach === 'none' ? this.#arrivedMs : 0)
+    if (this.#reach === 'poor' || world.nowMs <= sinceMs + boundMs) {
       if (pending.isWaived !== true) world.waive(this.#checker)
       pending.isWaived = true
       return undefined

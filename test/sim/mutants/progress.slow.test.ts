@@ -55,6 +55,18 @@ it.each<[checker: string, keyof typeof STEPS]>([
   await expectCaught(scenarioOf(2, SMALL_MTU, STEPS[what]), mutate, checker, 'has not warned')
 })
 
+it('message-progress waits for the warning from the last small message that arrived', async () => {
+  const scenario = scenarioOf(
+    2,
+    { ...SMALL_MTU, options: { loss: 1 } },
+    { ...STEPS.send, bytes: 10 },
+    { ...STEPS.send, atMs: 1100 },
+    { ...SMALL_MTU, atMs: 7400, options: { loss: 0, mtu: 600 } },
+  )
+  const mutate = (): void => void vi.spyOn(Warnings.prototype, 'warn').mockReturnValue()
+  await expectCaught({ ...scenario, settings: { suspicionFactor: 20 } }, mutate, 'message-progress', 'has not warned')
+})
+
 it('message-progress catches a warning that names another peer', async () => {
   const { warn } = Warnings.prototype
   const mutate = (): void =>
