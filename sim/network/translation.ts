@@ -41,7 +41,7 @@ export interface Inner {
 }
 
 export class Translation {
-  /** Key: outer address and the other side's. Bound: twice the flows that had not expired at the last sweep. */
+  /** Key: outer address and the other side's. Bound: twice the flows that the last sweep left, or {@link MIN_SWEEP_SIZE}. */
   readonly #inwards = new Map<string, Flow>()
   /** The same flows. Key: host, its port, and the other side's address. */
   readonly #outwards = new Map<string, Flow>()

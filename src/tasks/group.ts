@@ -1,6 +1,6 @@
 /** The tasks of one name on this member. It outlasts its handle until they have stopped, and a new handle takes it over. */
 import type { TasksContext } from '../layers/tasks/client.ts'
-import type { Role, StatementEvent, TasksCommand } from '../layers/tasks/commands.ts'
+import type { Delivery, Role, StatementEvent, TasksCommand } from '../layers/tasks/commands.ts'
 import type { TaskStats } from '../layers/tasks/stats.ts'
 import { inStartContext, type Timer } from '../surroundings.ts'
 import type { Settings } from './arguments.ts'
@@ -140,10 +140,9 @@ export class Group {
       // Two members that become hosts together must not rely on having seen each other idle.
       if (role === 'host') for (const peer of this.#peers.values()) peer.askAgain(this.#shared.nextSerial())
       // These do not wait for earlier statements, since the member may be about to end.
-      if (before === 'host')
-        for (const peer of this.#peers.values()) if (peer.session !== undefined) this.#send(peer, 0)
-      // Last, since the layer repeats a close under this serial, and a peer ignores what is older than a statement.
-      this.#post({ type: 'role', name: this.#name, serial: this.#shared.nextSerial(), role })
+      const told = before === 'host' ? [...this.#peers.values()].filter(({ session }) => session !== undefined) : []
+      const last = told.map((peer) => this.#write(peer, 0))
+      this.#post({ type: 'role', name: this.#name, serial: this.#shared.nextSerial(), role, last })
     }
     if (role === 'closed' && this.settings === undefined) this.#shared.onUnused(this.#name)
     this.wake()
@@ -196,11 +195,11 @@ export class Group {
     )
     for (const [index, peer] of due.entries()) {
       if (index > 0 && !hasTime()) return this.wake()
-      this.#send(peer, answeredByAll)
+      this.#post({ type: 'send', name: this.#name, ...this.#write(peer, answeredByAll) })
     }
   }
 
-  #send(peer: Peer, answeredByAll: number): void {
+  #write(peer: Peer, answeredByAll: number): Delivery {
     const serial = this.#shared.nextSerial()
     const bytes = encodeStatement({
       session: peer.ownSession,
@@ -211,7 +210,7 @@ export class Group {
     })
     peer.isDue = false
     peer.sending = serial
-    this.#post({ type: 'send', name: this.#name, serial, listing: peer.listing, bytes })
+    return { listing: peer.listing, serial, bytes }
   }
 
   #read(peer: Peer, serial: number, statement: Statement | undefined): void {
@@ -229,7 +228,8 @@ export class Group {
   }
 
   #onDelivered(peer: Peer, serial: number, idleAt: number | undefined): void {
-    if (serial === peer.sending) peer.sending = undefined
+    // The layer may have replaced that statement by an empty one.
+    if (serial >= (peer.sending ?? 0)) peer.sending = undefined
     if (idleAt === undefined || idleAt < peer.hostAt || serial < peer.validFrom) return
     peer.idleAt = idleAt
     peer.onIdle()

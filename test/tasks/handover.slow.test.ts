@@ -374,3 +374,42 @@ it('A paused host that has missed a change stops its extra copies as soon as it 
   await sim.run(6000 + 400)
   expect(await hosts.observe(KEYS, 5000)).toEqual(STEADY)
 })
+
+describe('A host that closes before its service has read the statement of a newcomer', () => {
+  const options = () => ({ thread: true, seeds: [A] })
+
+  it('leaves all keys to the newcomer', async () => {
+    await using hosts = hostsOf({ members: 1, keys: (host) => (host === A ? [] : urls(60)), options })
+    const { sim } = hosts
+    await sim.run(3000)
+    sim.blockService(A, 1000)
+    sim.tell(A, () => hosts.close(A))
+    sim.add(B)
+    await sim.run(3000)
+    expect(hosts.loads()).toEqual([0, 60])
+  })
+
+  it('can watch and become a host again, although its own statement was lost', async () => {
+    await using hosts = hostsOf({ members: 1, keys: (host) => host === A && urls(60), stopMs: () => 1000, options })
+    const { sim } = hosts
+    await sim.run(3000)
+    let isLosing = true
+    sim.on('packet', ({ from, kind }) => (isLosing && from === A && kind === 'tasks-part' ? 'drop' : 'pass'))
+    sim.add(B)
+    await sim.run(500)
+    hosts.close(A)
+    hosts.set(A)
+    await sim.run(100)
+    sim.blockService(A, 1200)
+    // The end of its tasks is now due before the statement arrives.
+    await sim.run(1000)
+    hosts.set(B, urls(60))
+    await sim.run(1500)
+    isLosing = false
+    await sim.run(3000)
+    hosts.set(A, urls(60))
+    await sim.run(3000)
+    expect(await hosts.observe(urls(60), 1000)).toEqual(STEADY)
+    expect(hosts.loads()).not.toContain(0)
+  })
+})

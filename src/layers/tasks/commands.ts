@@ -6,11 +6,19 @@
 /** A `watcher` gets the statements of that name, but neither runs a key nor claims one. */
 export type Role = 'host' | 'watcher' | 'closed'
 
-export type TasksCommand = { readonly name: string; readonly serial: number } & (
-  | { readonly type: 'role'; readonly role: Role }
-  /** Replaces a statement that has yet to arrive. */
-  | { readonly type: 'send'; readonly listing: number; readonly bytes: Uint8Array }
-)
+/** A statement for one peer. It replaces one that has yet to arrive. */
+export interface Delivery {
+  readonly listing: number
+  readonly serial: number
+  readonly bytes: Uint8Array
+}
+
+export type TasksCommand = { readonly name: string; readonly serial: number } &
+  /** `last` has the last statements of a host. Their serials are lower, so that a repeated close replaces them. */
+  (
+    | { readonly type: 'role'; readonly role: Role; readonly last: readonly Delivery[] }
+    | ({ readonly type: 'send' } & Delivery)
+  )
 
 /** There are none before the first command. They include hidden peers. */
 export type TasksEvent =

@@ -21,7 +21,7 @@ import {
   type TasksPart,
   USERS_LIMIT,
 } from './codec.ts'
-import type { Role, StatementEvent, TasksCommand, TasksEvent } from './commands.ts'
+import type { Delivery, Role, StatementEvent, TasksCommand, TasksEvent } from './commands.ts'
 import { Strangers } from './strangers.ts'
 import { Reception, Transfer } from './transfer.ts'
 
@@ -111,6 +111,7 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
     this.#serial = serial
     if (command.type === 'send')
       return this.#send(this.#byNumber.get(command.listing), name, serial, command.bytes, now)
+    if (this.#roles.get(name) === 'host') this.#resign(name, serial, command.last, now)
     if (command.role === 'closed') return this.#close(name, serial)
     this.#roles.set(name, command.role)
     this.#closed.delete(name)
@@ -209,6 +210,16 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
     this.#byNumber.delete(listing.number)
     this.#byPeer.delete(listing.claim.name)
     this.#context.emit({ type: 'leave', listing: listing.number })
+  }
+
+  /** A peer whose statement was acknowledged by a host waits for an answer, even if the service has yet to read it. */
+  #resign(name: string, serial: number, last: readonly Delivery[], now: Instant): void {
+    const byListing = new Map(last.map((delivery) => [delivery.listing, delivery]))
+    for (const listing of this.#byNumber.values()) {
+      const delivery = byListing.get(listing.number)
+      if (delivery !== undefined) this.#send(listing, name, delivery.serial, delivery.bytes, now)
+      else if (listing.receptions.has(name)) this.#send(listing, name, serial, EMPTY, now)
+    }
   }
 
   #close(name: string, serial: number): void {
