@@ -63,7 +63,8 @@ export class Faults {
 
   /** Blames one host if all broken links are its own. */
   #noteBrokenLinks(): void {
-    const hosts = this.#sim.running
+    // Unlike `sim.running`, these include the processes that are stopping, and may still hold data.
+    const hosts = this.#sim.hosts.filter((host) => this.#sim.process(host).running)
     const broken = hosts.flatMap((from) => hosts.filter((to) => !this.#sim.reaches(from, to)).map((to) => [from, to]))
     if (broken.length === 0) return
     const common = hosts.filter((host) => broken.every((link) => link.includes(host)))

@@ -65,3 +65,14 @@ describe.each(Object.entries(TABLE).map(([name, pattern], index) => ({ name, pat
     it('passes stalls and partitions of 3 to 7 s', () => playAll(sweep(seed, members ?? 4, scaled(2))))
   },
 )
+
+it('The sharded store is not judged while a partition cuts off the stores that are stopping', async () => {
+  const pattern = TABLE['The sharded store']
+  const steps = [
+    { atMs: 5020, do: 'partition', groups: [['m1', 'm3']] },
+    { atMs: 6869, do: 'leave', host: 'm0', graceMs: 30_000, waits: true },
+    { atMs: 7016, do: 'leave', host: 'm2', graceMs: 30_000, waits: true },
+  ]
+  const scenario = { seed: 84_059_740, members: 4, deployment: true, steps }
+  expect((await play(scenario, optionsOf(pattern, pattern.code, save))).outcome).toEqual({ ok: true })
+})
