@@ -59,6 +59,11 @@ it('A restarted seed that one peer has found announces itself to the others', as
   expect(await checkProperty({ ...deploymentProperty(), replay })).toMatchObject({ runs: 1 })
 })
 
+it('A member whose handler sets metadata closes after its leave, and gives a newcomer no stale list', async () => {
+  const range = { seed: 24_074_738, runs: 1 }
+  expect(await checkProperty({ ...deploymentProperty('fast'), ...range })).toMatchObject({ runs: 1 })
+})
+
 it.each(FAILED_DEPLOYMENTS.flatMap((seed) => PROFILES.map((profile) => [seed, profile])))(
   'The deployment of seed %i passes under %s',
   async (seed, profile) => {
