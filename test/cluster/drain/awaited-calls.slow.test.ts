@@ -67,3 +67,19 @@ it.each([false, true])(
     expect(sim.now - began).toBeLessThan(1000)
   },
 )
+
+it.each([false, true])(
+  'A loop that awaits each update of its metadata lets the leave end, thread: %s',
+  async (thread) => {
+    const { sim, members } = await startMembers({ members: 3, options: () => ({ thread }) })
+    const [cluster] = members
+    let updates = 0
+    async function publish() {
+      while (cluster.state !== 'closed' && updates < 1000) await cluster.updateMetadata({ n: updates++ })
+    }
+    const loop = publish()
+    await sim.run(1000)
+    await sim.settle(Promise.all([cluster.leave(), loop]))
+    expect(updates).toBeLessThan(1000)
+  },
+)
