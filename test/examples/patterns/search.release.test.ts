@@ -76,3 +76,14 @@ it('The sharded store is not judged while a partition cuts off the stores that a
   const scenario = { seed: 84_059_740, members: 4, deployment: true, steps }
   expect((await play(scenario, optionsOf(pattern, pattern.code, save))).outcome).toEqual({ ok: true })
 })
+
+it('The uptime checker is started again if it finds no seed behind a partition', async () => {
+  const pattern = TABLE['An uptime checker']
+  const steps = [
+    { atMs: 10_086, do: 'partition', groups: [['m2']] },
+    { atMs: 21_800, do: 'restart', host: 'm2' },
+    { atMs: 27_086, do: 'heal' },
+  ]
+  const { outcome } = await play({ seed: 255_361_643, members: 3, steps }, optionsOf(pattern, pattern.code, save))
+  expect(outcome).toEqual({ ok: true })
+})

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTasks } from '../../../../src/tasks/index.ts'
-import { evaluate, replaced, shown } from '../code.ts'
-import type { Pattern } from '../pattern.ts'
+import { ORDINARY_KEY } from '../../../ordinary.ts'
+import { replaced, shown } from '../code.ts'
+import { nameOf, type Pattern } from '../pattern.ts'
 import { add, inOrder, restart, stop } from '../scenarios.ts'
 
 const CHECK_MS = 5000
@@ -15,12 +16,18 @@ const SETTLE_MS = 2000
 
 export const uptime: Pattern = {
   goal: 'each target is checked on time and with a true result, and by two hosts at once only after a fault',
-  code: replaced(shown('src/docs/tasks.md', 'createTasks('), /^import .* from '(?!node:).*\n/gm, ''),
-  setUp(run, code) {
+  code: replaced(shown('src/docs/tasks.md', 'createTasks('), /^import .* from '(pg|rollcall\/tasks)'\n/gm, ''),
+  program: (host, code, save) => ({
+    entry: save(`const { pg, fetch, createTasks } = uptimeStandIns()\n${code}`),
+    env: { NAME: nameOf(host), ROLLCALL_SEEDS: 'm0,m1,m2', ROLLCALL_KEY: ORDINARY_KEY },
+    // Excuse: a process that reaches no seed exits, and its supervisor restarts it.
+    restarts: true,
+  }),
+  setUp(run) {
     /** By URL. Those with an odd number are down. */
     const targets = new Map<string, { addedAt: number; checkedAt: number }>()
-    /** The running tasks, each with its URL and its process. */
-    const copies = new Set<{ url: string; process: AbortSignal }>()
+    /** The running tasks, each with its URL and its member. */
+    const copies = new Set<{ url: string; cluster: unknown }>()
     const isUp = (url) => Number(url.at(-1)) % 2 === 0
     let count = 0
     const addTarget = () => targets.set(`https://example.test/${count++}`, { addedAt: run.now, checkedAt: run.now })
@@ -40,7 +47,7 @@ export const uptime: Pattern = {
     run.poll(100, () => {
       // Excuse: each side of a partition runs all keys, and so do hosts that have yet to meet.
       if (!run.isCalm(SETTLE_MS)) return
-      const urls = [...copies].filter(({ process }) => !process.aborted).map(({ url }) => url)
+      const urls = [...copies].filter((copy) => run.sim.running.includes(run.hostOf(copy))).map(({ url }) => url)
       run.check(new Set(urls).size === urls.length, 'a target is checked by two hosts')
     })
 
@@ -57,23 +64,16 @@ export const uptime: Pattern = {
       }
     }
 
-    return (host) => {
-      const scope = {
-        Cluster: function () {
-          return host.cluster
-        },
-        pg: { Pool },
-        console: { warn() {} },
-        fetch: (url, { signal }) => sleep(FETCH_MS * Math.random(), { ok: isUp(url) }, { signal }),
-        createTasks: (cluster, name, task) =>
-          createTasks(cluster, name, async (url, context) => {
-            const copy = { url, process: host.signal }
-            copies.add(copy)
-            await task(url, context).finally(() => copies.delete(copy))
-          }),
-      }
-      return evaluate(code, scope)
-    }
+    globalThis.uptimeStandIns = () => ({
+      pg: { Pool },
+      fetch: (url, { signal }) => sleep(FETCH_MS * Math.random(), { ok: isUp(url) }, { signal }),
+      createTasks: (cluster, name, task) =>
+        createTasks(cluster, name, async (url, context) => {
+          const copy = { url, cluster }
+          copies.add(copy)
+          await task(url, context).finally(() => copies.delete(copy))
+        }),
+    })
   },
   mistakes: {
     'takes an aborted check for an outage': {
