@@ -83,3 +83,15 @@ it.each([false, true])(
     expect(updates).toBeLessThan(1000)
   },
 )
+
+it.each([false, true])('Several updates in a row resolve before the leave ends, thread: %s', async (thread) => {
+  const { sim, members } = await startMembers({ options: () => ({ thread }) })
+  const [cluster] = members
+  const left = cluster.leave()
+  async function update() {
+    for (const n of range(50)) await cluster.updateMetadata({ n })
+    return cluster.state
+  }
+  const [state] = await sim.settle(Promise.all([update(), left]))
+  expect(state).toBe('leaving')
+})
