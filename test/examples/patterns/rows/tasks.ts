@@ -14,11 +14,14 @@ const LATE_MS = 2 * CHECK_MS + FETCH_MS + 500
 /** For the extra copies to stop after a heal. */
 const SETTLE_MS = 2000
 
+const PRELUDE = `const { pg, fetch, createTasks, onCrash } = uptimeStandIns()
+process.on('uncaughtExceptionMonitor', onCrash)`
+
 export const uptime: Pattern = {
   goal: 'each target is checked on time and with a true result, and by two hosts at once only after a fault',
   code: replaced(shown('src/docs/tasks.md', 'createTasks('), /^import .* from '(pg|rollcall\/tasks)'\n/gm, ''),
   program: (host, code, save) => ({
-    entry: save(`const { pg, fetch, createTasks } = uptimeStandIns()\n${code}`),
+    entry: save(`${PRELUDE}\n${code}`),
     env: { NAME: nameOf(host), ROLLCALL_SEEDS: 'm0,m1,m2', ROLLCALL_KEY: ORDINARY_KEY },
     // Excuse: a process that reaches no seed exits, and its supervisor restarts it.
     restarts: true,
@@ -66,6 +69,7 @@ export const uptime: Pattern = {
 
     globalThis.uptimeStandIns = () => ({
       pg: { Pool },
+      onCrash: ({ code, message }) => run.check(code === 'ROLLCALL_NO_SEED', `it crashes: ${message}`),
       fetch: (url, { signal }) => sleep(FETCH_MS * Math.random(), { ok: isUp(url) }, { signal }),
       createTasks: (cluster, name, task) =>
         createTasks(cluster, name, async (url, context) => {
@@ -80,6 +84,11 @@ export const uptime: Pattern = {
       edit: [/signal\.throwIfAborted\(\).*/, ''],
       steps: inOrder(stop(8000, 'm1'), restart(11_000, 'm1'), stop(14_000, 'm2'), add(17_000, 'm3')),
       finds: /gets a wrong result/,
+    },
+    'crashes for another reason than its seeds': {
+      edit: [/$/, `\nif (NAME === '${nameOf('m3')}') setTimeout(() => JSON.parse(''), 1000)`],
+      steps: add(8000, 'm3'),
+      finds: /it crashes/,
     },
     'loads the targets only once': {
       edit: [/setInterval\(.*/, ''],
