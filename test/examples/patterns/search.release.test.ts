@@ -87,3 +87,16 @@ it('The uptime checker is started again if it finds no seed behind a partition',
   const { outcome } = await play({ seed: 255_361_643, members: 3, steps }, optionsOf(pattern, pattern.code, save))
   expect(outcome).toEqual({ ok: true })
 })
+
+it('A worker that has just been started again does not count as up', async () => {
+  const pattern = TABLE['Workers by role']
+  const steps = [
+    { atMs: 3654, do: 'leave', host: 'm4', graceMs: 30_000, waits: true },
+    { atMs: 3654, do: 'leave', host: 'm3', graceMs: 30_000, waits: true },
+    { atMs: 5413, do: 'restart', host: 'm3', newAddress: true, graceMs: 30_000, waits: true },
+  ]
+  // The front end is called 87 ms after the restart, while no other worker has that role.
+  const timing = { network: { latencyMs: [11, 22] }, startMs: { m0: 34, m1: 1500, m3: 4, m4: 42 } }
+  const scenario = { seed: 233_549_736, members: 5, ...timing, deployment: true, steps }
+  expect((await play(scenario, optionsOf(pattern, pattern.code, save))).outcome).toEqual({ ok: true })
+})

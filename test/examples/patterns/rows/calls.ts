@@ -10,25 +10,21 @@ const envOf = (host) => ({ NAME: host, ROLLCALL_SEEDS: 'm0,m1,m2', ROLLCALL_KEY:
  * Whether a call that began at `startMs` has no excuse: its caller was healthy, and so were all but one of the others.
  * `peers` are those that it could use, of which one must have been healthy and listed for a while.
  */
-function isOwed(run, caller: string, peers: string[], startMs: number, upSinceMs: Map<string, number>): boolean {
+function isOwed(run, caller: string, peers: string[], startMs: number, upSinceMs: (host: string) => number): boolean {
   const faulty = run.faults.since(startMs - 10_000)
-  const isUp = (host) =>
-    !faulty.includes(host) && run.faults.serving.includes(host) && upSinceMs.get(host) < startMs - 6000
+  const isUp = (host) => !faulty.includes(host) && run.faults.serving.includes(host) && upSinceMs(host) < startMs - 6000
   return faulty.length <= 1 && isUp(caller) && peers.some((peer) => peer !== caller && isUp(peer))
 }
 
-/** By host: since when its current process has had a complete list. */
-function watchStarts(run): Map<string, number> {
-  const [upSinceMs, known] = [new Map(), new Map()]
+/** Returns since when a host's current process has had a complete list. */
+function watchStarts(run): (host: string) => number {
+  const sinceMs = new Map()
+  const clusterOf = (host) => run.sim.memberOf(host)?.cluster
   run.poll(200, () => {
-    for (const host of run.faults.serving) {
-      const cluster = run.sim.memberOf(host)?.cluster
-      if (known.get(host) !== cluster) upSinceMs.delete(host)
-      known.set(host, cluster)
-      if (!upSinceMs.has(host) && run.isCalm(1)) upSinceMs.set(host, run.now)
-    }
+    if (!run.isCalm(1)) return
+    for (const host of run.faults.serving) sinceMs.getOrInsert(clusterOf(host), run.now)
   })
-  return upSinceMs
+  return (host) => sinceMs.get(clusterOf(host)) ?? Infinity
 }
 
 export const pool: Pattern = {
