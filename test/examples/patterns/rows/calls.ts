@@ -87,6 +87,11 @@ export const roles: Pattern = {
   },
   mistakes: {
     'puts every role into each pool': { edit: ['role === name && ', ''], steps: [], finds: /the front end answers/ },
+    'calls only one worker of a role': {
+      edit: ['role === name && ', "role === name && host !== '10.0.0.3' && "],
+      steps: [{ atMs: 9000, do: 'vanish', host: 'm1' }],
+      finds: /the front end answers/,
+    },
   },
 }
 
