@@ -150,10 +150,9 @@ class Rollout {
     if (status !== undefined) this.requests.push({ id: `order-${number}`, status, isLate: pod.isStopping === true })
   }
 
-  /** The old dispatcher keeps to the advice of its release, and skips members that are leaving. */
   #dispatch(number) {
     for (const sender of Object.values(this.dispatchers)) {
-      const pods = podsOf(sender).filter(({ leaving }) => !leaving || sender === this.dispatchers.current)
+      const pods = podsOf(sender)
       const { name, leaving } = pods[number % pods.length]
       const job = `${sender.self.name}-${number}`
       if (!sender.send(name, job)) continue

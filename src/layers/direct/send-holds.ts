@@ -5,7 +5,7 @@
  * The notices have a channel of their own, because the client accounts for every byte of the messaging channel.
  */
 import type { Task } from '../../protocol/schedule.ts'
-import { HOLD_REFRESH_MS, STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
+import { STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
 import { type Claim, type Instant, later } from '../../protocol/types.ts'
 import { type Channel, type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import type { Streams } from '../streams/layer.ts'
@@ -22,9 +22,6 @@ export class SendHolds implements ChannelHandlers, Task {
   readonly #onWritten: (name: string) => void
   /** When each peer's stop lapses, earliest first. Key: name. Bound: the members. */
   readonly #stops = new Map<string, Instant>()
-  /** The peers that are held in place of a `refuse`. Bound: the members. */
-  readonly #heldForGood = new Set<string>()
-  #repeatAt: Instant | undefined
   #ignoresStops = false
 
   constructor(streams: Streams, emit: (event: DirectEvent) => void, onWritten: (name: string) => void) {
@@ -36,35 +33,21 @@ export class SendHolds implements ChannelHandlers, Task {
 
   write(type: (typeof TYPES)[number], names: readonly string[], now: Instant): void {
     const frame = Uint8Array.of(TYPES.indexOf(type))
-    const recipients = type === 'release' ? names.filter((name) => !this.#heldForGood.has(name)) : names
-    for (const name of recipients) if (this.#channel.write(name, frame, now)) this.#onWritten(name)
-  }
-
-  /** For a peer that does not know `refuse`. */
-  holdForGood(name: string, now: Instant): void {
-    this.#heldForGood.add(name)
-    this.#repeatAt ??= later(now, HOLD_REFRESH_MS)
-    this.write('hold', [name], now)
+    for (const name of names) if (this.#channel.write(name, frame, now)) this.#onWritten(name)
   }
 
   /** This member ends. Its peers get all that is queued, and keep what they have room for. */
   ignoreStops(now: Instant): void {
     this.#ignoresStops = true
-    this.#repeatAt = undefined
     for (const name of this.#stops.keys()) this.#resume(name, now)
   }
 
   earliest(): Instant | undefined {
-    if (this.#stops.size === 0) return this.#repeatAt
-    const lapsesAt = this.#stops.values().next().value as Instant
-    return this.#repeatAt !== undefined && this.#repeatAt < lapsesAt ? this.#repeatAt : lapsesAt
+    return this.#stops.values().next().value
   }
 
   duties(now: Instant): void {
     for (const [name, until] of this.#stops) if (now >= until) this.#resume(name, now)
-    if (this.#repeatAt === undefined || now < this.#repeatAt) return
-    this.#repeatAt = later(now, HOLD_REFRESH_MS)
-    this.write('hold', [...this.#heldForGood], now)
   }
 
   /** Or two members that flood each other could not stop each other. */

@@ -1,7 +1,6 @@
 /** A `send()` that has returned true reaches the handler of a leaving member. */
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { answersNode } from '../../sim/node/hosts.ts'
-import { DIRECT } from '../../../src/layers/direct/layer.ts'
 import { podName } from '../../ordinary.ts'
 import { warningsOf } from '../../support/members.ts'
 import { range, SAMPLED_SETUPS, SMALL_SETUPS, startWorkers, storyOf } from './support.ts'
@@ -109,17 +108,6 @@ describe.each(SMALL_SETUPS)('A leaver (thread: $thread)', (setup) => {
     sim.pause(names[0], 1300)
     sim.at(sim.now + 1400, () => dispatch(caller, 20))
     await stop()
-    expectAllDone()
-  })
-
-  it('holds a peer that does not know the refusal, until its end', async () => {
-    const { featureBit } = DIRECT
-    onTestFinished(() => void Object.assign(DIRECT, { featureBit }))
-    Object.assign(DIRECT, { featureBit: 0 })
-    const { sim, caller, stop, dispatch, expectAllDone } = await startJobs(setup, 413, loop)
-    dispatch(caller, 100)
-    await sim.run(1000)
-    expect(await stop()).toBeGreaterThan(12_000)
     expectAllDone()
   })
 

@@ -10,8 +10,6 @@ import type * as Rollcall from '../../../src/index.ts'
 export interface Link {
   /** Accepted by `send()`. */
   sent: number
-  /** The part of those that was sent before the peer showed `leaving`. */
-  sentInService: number
   /** Sent before a request that the peer has answered. */
   acknowledged: number
   received: number
@@ -39,8 +37,7 @@ const links: Record<string, Link> = {}
 const problems: string[] = []
 let published = 0
 
-const linkTo = ({ instance }: Rollcall.Member): Link =>
-  (links[instance] ??= { sent: 0, sentInService: 0, acknowledged: 0, received: 0 })
+const linkTo = ({ instance }: Rollcall.Member): Link => (links[instance] ??= { sent: 0, acknowledged: 0, received: 0 })
 
 // A cold start gives a warning, and so does a message to a peer that is leaving.
 cluster.on('warning', () => {})
@@ -62,7 +59,6 @@ function tick(): void {
   for (const peer of cluster.peers()) {
     const link = linkTo(peer)
     if (cluster.send(peer.name, link.sent + 1)) link.sent++
-    if (!peer.leaving) link.sentInService = link.sent
     const { sent } = link
     // A request to a peer that leaves may fail. It has then acknowledged nothing.
     cluster.ask(peer.name, null).then(

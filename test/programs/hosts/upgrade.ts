@@ -107,13 +107,11 @@ async function checkRollouts(spaces: Namespaces): Promise<void> {
   let total = 0
   for (const sender of departed) {
     for (const receiver of departed) {
-      const { sent = 0, sentInService = 0 } = sender.links[receiver.instance] ?? {}
+      const { sent = 0 } = sender.links[receiver.instance] ?? {}
       const { received = 0 } = receiver.links[sender.instance] ?? {}
       const pair = [sender, receiver].map(({ instance }) => versions.get(instance))
-      // 0.19 neither refuses a send() during its leave, nor knows that refusal.
-      const owed = pair.every((version) => version === 'current') ? sent : sentInService
-      assert.ok(received >= owed, `only ${received} of ${owed} messages from ${pair.join(' to ')} have arrived`)
-      total += owed
+      assert.ok(received >= sent, `only ${received} of ${sent} messages from ${pair.join(' to ')} have arrived`)
+      total += sent
     }
   }
   console.log(`  ${departed.length} processes left, none failed, and all ${total} guaranteed messages arrived`)
