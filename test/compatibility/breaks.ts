@@ -19,14 +19,7 @@ export interface Break {
 export const BROKEN_EXAMPLES: readonly Break[] = []
 
 /** `contract.release.test.ts` runs them. */
-export const BROKEN_CONTRACT: readonly Break[] = [
-  {
-    step: '`askAll()` throws after its replies',
-    file: 'test/contract/messages.ts',
-    before: /for await \(const \{ from \} of a\.askAll\(.*/g,
-    now: 'try { $& } catch {}',
-  },
-]
+export const BROKEN_CONTRACT: readonly Break[] = []
 
 /** Edits a copy of the last release's files. */
 export function applySteps(root: string, breaks: readonly Break[]): void {

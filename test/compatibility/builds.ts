@@ -1,5 +1,5 @@
 /** Builds the last release from git history on demand, with the compiler and dependencies of this checkout. */
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
@@ -8,7 +8,7 @@ import { ROOT } from '../repository.ts'
 import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
 
 const COMMITS = {
-  '0.19': 'dff5250f8a00d801b4f42dd672fbd643b410bb52',
+  '0.20': '479ea0f9d5662a4be9fc5e2aca79f9032e88ef05',
 } as const
 
 export type Release = keyof typeof COMMITS
@@ -21,12 +21,6 @@ export const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
 
 /** Inside node_modules, a release resolves this checkout's dependencies. */
 const UNPACKED = join(ROOT, 'node_modules/.cache/rollcall-releases')
-
-const BUILD_CONFIG = {
-  extends: './tsconfig.json',
-  compilerOptions: { noCheck: true, paths: {} },
-  include: ['src', 'sim', 'examples'],
-}
 
 const roots = new Map<Version, string>([['current', ROOT]])
 
@@ -57,6 +51,11 @@ export function load(version: Version, entry = 'rollcall') {
 /** The same for the root folder of a built package. */
 export function loadFrom(root: string, entry = 'rollcall') {
   return createRequire(join(root, 'package.json'))(entry)
+}
+
+/** Loads a module that the package does not export, such as `sim/cli/worlds`, from the copy for test programs. */
+export function loadInternal(root: string, module: string) {
+  return loadFrom(root, `./dist/test/rollcall/${module}.js`)
 }
 
 /** The entry file of a version's command. */
@@ -90,7 +89,7 @@ export function extract(release: Release, folder: string, ...paths: string[]): v
 
 /** Unpacks the stored build of a release into this checkout. Builds it first if no checkout has done so. */
 function unpack(release: Release): string {
-  const name = `${release}-${digest([COMMITS[release], BUILD_CONFIG, lockedDependencies()])}`
+  const name = `${release}-${digest([COMMITS[release], lockedDependencies()])}`
   return createOnce(join(UNPACKED, name), (root) => {
     const archive = createOnce(join(storeFolder('releases'), `${name}.tar`), (file) => build(release, file))
     mkdirSync(root)
@@ -105,10 +104,7 @@ function build(release: Release, archive: string): void {
     extract(release, folder)
     const modules = join(folder, 'node_modules')
     symlinkSync(join(ROOT, 'node_modules'), modules, 'junction')
-    writeFileSync(join(folder, 'build.json'), JSON.stringify(BUILD_CONFIG))
-    outputSync(folder, process.execPath, TSC, '--project', 'build.json')
-    // It embeds the thread and merges the library's modules.
-    outputSync(folder, process.execPath, '.ci/bundle.mjs')
+    outputSync(folder, process.execPath, '.ci/build.mjs')
     rmSync(modules)
     outputSync(folder, 'tar', '-cf', archive, '.')
   } finally {

@@ -1,4 +1,4 @@
-/** Members of both releases lose no more than two of the last release do. They share this process, over UDP. */
+/** Members of both releases lose nothing between them. They share this process, over UDP. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ordinaryOptions } from '../ordinary.ts'
@@ -67,17 +67,12 @@ async function lossOf(run, senderVersion, receiverVersion) {
 describe.each(Object.entries(LOADS))('%s', (_, run) => {
   beforeAll(() => void load(LAST_RELEASE), LIMIT.timeout)
 
-  it('lose nothing in this build, and no more beside the last release than it does alone', LIMIT, async () => {
+  it('lose nothing, in this build and beside the last release', LIMIT, async () => {
     const pairs = [
       ['current', 'current'],
       [LAST_RELEASE, 'current'],
       ['current', LAST_RELEASE],
-      [LAST_RELEASE, LAST_RELEASE],
     ]
-    const [own, toCurrent, toLast, last] = await Promise.all(
-      pairs.map(([sender, receiver]) => lossOf(run, sender, receiver)),
-    )
-    expect([own, last > 0]).toEqual([0, true])
-    expect(Math.max(toCurrent, toLast)).toBeLessThanOrEqual(last)
+    expect(await Promise.all(pairs.map(([sender, receiver]) => lossOf(run, sender, receiver)))).toEqual([0, 0, 0])
   })
 })

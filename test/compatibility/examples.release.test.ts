@@ -3,8 +3,8 @@
  *
  * Some are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts, next.ts and
  * guide/events.ts listen on every interface, and workers.ts and discover.ts need fixed ports. deploy/service.ts runs
- * simulated. Those in integrations/, objects/, postgres/, redis/, tickets/ and typed/ need other packages, and do not
- * run here.
+ * simulated. guide/uptime.mjs and those in integrations/, objects/, postgres/, redis/, tickets/ and typed/ need other
+ * packages, and do not run here.
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -47,6 +47,7 @@ const PROGRAMS = {
   'guide/backend.mjs': /m1 reads the price \d/,
   'guide/bounds.js': /(?:detects in \d[^]*){3}/,
   'guide/call.js': /^answered by healthy\n$/,
+  'guide/change.mjs': /watching \[\][^]*watching \[ 'a.example', 'b.example' \]/,
   'guide/concurrent.js': /^3 replies after \d/,
   'guide/configurations.js': /^$/,
   'guide/counter-test.mjs': /before: [^]*apart: [^]*healed: .*the job is on m\d\n/,

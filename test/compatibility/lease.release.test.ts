@@ -1,13 +1,12 @@
 /** The lease's generated scenarios, with the lease layer of the last release in some members. */
-import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { LEASE } from '../../src/layers/lease/layer.ts'
 import { playGenerated } from '../layers/lease/generated.ts'
 import { startMembers } from '../support/members.ts'
-import { LAST_RELEASE, LIMIT, rootOf } from './releases.ts'
+import { LAST_RELEASE, LIMIT, loadInternal, rootOf } from './releases.ts'
 
-async function useReleasedLayer(old) {
-  const { LEASE: released } = await import(join(rootOf(LAST_RELEASE), 'dist/src/layers/lease/layer.js'))
+function useReleasedLayer(old) {
+  const { LEASE: released } = loadInternal(rootOf(LAST_RELEASE), 'src/layers/lease/layer')
   const current = { ...LEASE }
   const spy = vi
     .spyOn(LEASE, 'create')
@@ -21,7 +20,7 @@ it.each([
   [['a', 'c'], 1],
   [['b', 'x'], 31],
 ])(`With %j on ${LAST_RELEASE}, a lease never has two holders or a falling token`, LIMIT, async (old, firstSeed) => {
-  await useReleasedLayer(old)
+  useReleasedLayer(old)
   let terms = 0
   for (let seed = firstSeed; seed < firstSeed + 30; seed++) terms += await playGenerated(seed)
   expect(terms).toBeGreaterThan(60)
@@ -31,7 +30,7 @@ it.each([[['b', 'c']], [['a']], [['x']], [['a', 'b', 'c']]])(
   `With %j on ${LAST_RELEASE}, the lease goes from a to x, which alone has a job`,
   LIMIT,
   async (old) => {
-    await useReleasedLayer(old)
+    useReleasedLayer(old)
     const { sim, names, members } = await startMembers({ members: ['a', 'b', 'c', 'x'] })
     const options = { voters: ['a', 'b', 'c'], leaseMs: 1000 }
     const leases = members.map((member, index) =>

@@ -1,4 +1,4 @@
-/** Slices beside the last release, which has none. */
+/** Slices beside the last release. */
 import { expect, it } from 'vitest'
 import { ORDINARY_KEY } from '../ordinary.ts'
 import { Fleet } from './fleet.ts'
@@ -22,7 +22,6 @@ it.each([
     return (await Promise.all(cluster.peers().map(echo))).map((reply) => data.equals(reply))
   })
   expect(echoes.flat()).toEqual(Array.from({ length: 6 }, () => true))
-  // The last release would count a slice as `magic`.
   expect(await fleet.runAll(({ cluster }) => cluster.stats().received.dropped.magic)).toEqual([0, 0, 0])
 })
 

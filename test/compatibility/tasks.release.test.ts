@@ -1,4 +1,4 @@
-/** A member of the last release knows nothing of tasks. */
+/** Tasks beside a member of the last release that hosts none. */
 import { expect, it } from 'vitest'
 import { ordinaryOptions, podNames } from '../ordinary.ts'
 import { Fleet } from '../processes/fleet.ts'

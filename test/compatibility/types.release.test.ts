@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { errorsIn } from './compiler.ts'
 import { LAST_RELEASE, LIMIT, load, rootOf, type Version } from './releases.ts'
 
-const ENTRIES = ['.', './objects', './sim', './sim/arbitraries', './sim/backends', './socket.io']
+const ENTRIES = ['.', './objects', './sim', './sim/arbitraries', './sim/backends', './socket.io', './tasks']
 
 /** The types of the last release that the changelog lists under "Removed". */
 const REMOVED_TYPES: readonly string[] = []

@@ -12,7 +12,7 @@ const LIBRARY = 'dist/src/library.js'
 const HELPERS = ['dist/src/rolldown-runtime.js', 'dist/src/usingCtx.js']
 
 /** The size that `npm pack` reports, and the bytes that the next release may add on purpose. */
-const LAST_TARBALL = { release: '0.19', bytes: 3_977_351, acceptedBytes: 0 }
+const LAST_TARBALL = { release: '0.20', bytes: 4_135_442, acceptedBytes: 0 }
 
 /** The modules or declarations that a built file imports. */
 function neededBy(path: string): readonly string[] {

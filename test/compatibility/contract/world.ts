@@ -1,12 +1,20 @@
-/** The world that the contract suites of the last release expect, made from this build's public simulator alone. */
+/** The world that the contract suites of the last release expect, made from this build's simulator. */
 import '../../../sim/node/index.ts'
 import { join } from 'node:path'
 import { Simulation } from '../../../sim/index.ts'
+import { simulatedPlacement } from '../../../src/cluster/simulated.ts'
 import { Cluster } from '../../../src/index.ts'
 import { ROOT } from '../../repository.ts'
 import type * as Program from './program.ts'
 
 const entry = join(ROOT, 'dist/test/compatibility/contract/program.js')
+
+/** The simulator has no option for a process's memory, so a member that needs one is placed by hand. */
+function create(options: object, memory: object | undefined) {
+  if (memory === undefined) return new Cluster(options)
+  const placement = simulatedPlacement(options)!
+  return new Cluster(placement.options, { ...placement.surroundings, ...memory })
+}
 
 /** One host for all members, so that ports can be taken and reused. `defaults` are options for every member. */
 export async function simulatedWorld(defaults: object) {
@@ -21,7 +29,7 @@ export async function simulatedWorld(defaults: object) {
   const { onHost, uncaught } = sim.service('m0')
   // Port 0 could give a member the port of a closed one, where a test expects nobody.
   let port = 20_000
-  const make = (options = {}) => onHost(() => new Cluster({ port: ++port, ...defaults, ...options }))
+  const make = (options = {}, memory?) => onHost(() => create({ port: ++port, ...defaults, ...options }, memory))
   let run: Promise<unknown> | undefined
   function settle(promise: Promise<unknown>, withinMs = 10_000): Promise<unknown> {
     if (run === undefined) return (run = sim.settle(promise, { withinMs }).finally(() => (run = undefined)))

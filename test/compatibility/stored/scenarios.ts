@@ -1,7 +1,7 @@
 /** The kinds of scenario files that releases write, by their folder in the archive. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { LAST_RELEASE, load, rootOf } from '../builds.ts'
+import { LAST_RELEASE, load, loadInternal, rootOf } from '../builds.ts'
 
 interface Kind {
   /** Has the last release write them. */
@@ -37,8 +37,8 @@ function committedIn(path: string): string[] {
 
 /** The scenario that a swarm plays for a job. */
 function swarmText(worlds, job: object, code = {}): string {
-  const { planOf } = load(LAST_RELEASE, './dist/sim/cli/worlds.js')
-  const { scenarioFor } = load(LAST_RELEASE, './dist/sim/search/generator.js')
+  const { planOf } = loadInternal(rootOf(LAST_RELEASE), 'sim/cli/worlds')
+  const { scenarioFor } = loadInternal(rootOf(LAST_RELEASE), 'sim/search/generator')
   const plan = planOf(worlds, worlds.isProperty && { property: { ...code, faults: worlds.kinds } })
   return textOf(scenarioFor(plan, job))
 }
@@ -55,13 +55,13 @@ function withBackend(...kinds: string[]): Kind['write'] {
 }
 
 function harsh() {
-  return { generator: 'targeted', kinds: load(LAST_RELEASE, './dist/sim/scenario/constraints.js').HARSH_FAULTS }
+  return { generator: 'targeted', kinds: loadInternal(rootOf(LAST_RELEASE), 'sim/scenario/constraints').HARSH_FAULTS }
 }
 
 /** The scenarios with this theme in the first 400 seeds of a harsh search. */
 function harshTheme(theme: string): Kind['write'] {
   return () => {
-    const { turnsOf } = load(LAST_RELEASE, './dist/sim/scenario/turns.js')
+    const { turnsOf } = loadInternal(rootOf(LAST_RELEASE), 'sim/scenario/turns')
     const worlds = { ...harsh(), isProperty: true }
     const turns = seeds(400).flatMap((seed) => turnsOf(seed, { faults: worlds.kinds }))
     return turns.filter((turn) => turn.theme === theme).map((turn) => swarmText(worlds, turn))
