@@ -9,10 +9,10 @@ const MIB = 1024 * 1024
 const CALL_BYTES = 10_000
 
 /** `heldBytes` is what each call really holds. `fill()` begins calls until one is refused, and returns their number. */
-function rig({ limitMiB, ownMiB = 10, heldBytes = CALL_BYTES }) {
+function rig({ limitMiB, ownMiB = 10, heldBytes = CALL_BYTES, growthMiB = 0 }) {
   const heap = { usedBytes: ownMiB * MIB, limitBytes: limitMiB * MIB }
   const surroundings = { now: () => 0, heap: () => ({ ...heap, totalBytes: heap.usedBytes }) }
-  const calls = new PendingCalls(surroundings)
+  const calls = new PendingCalls(surroundings, growthMiB * MIB)
   const open = []
   function fill(most = 50_000) {
     const before = open.length
@@ -29,9 +29,12 @@ function rig({ limitMiB, ownMiB = 10, heldBytes = CALL_BYTES }) {
 it.each([
   ['at two thirds of a small heap', { limitMiB: 128 }, 85],
   ['after 128 MiB in a large heap', { limitMiB: 4096 }, 138],
+  ['after the higher growth that they were given', { limitMiB: 4096, growthMiB: 300 }, 310],
+  ['after 128 MiB, if they were given less', { limitMiB: 4096, growthMiB: 64 }, 138],
   ['soon after, if they hold 100 times their message', { limitMiB: 128, heldBytes: 1e6 }, 90],
   ["at half of what was free, if the service's own data fills the heap", { limitMiB: 128, ownMiB: 100 }, 114],
   ["at the same half, if the service's own data is near the limit", { limitMiB: 128, ownMiB: 124 }, 126],
+  ['after 1/64 of the limit, if garbage makes the heap seem beyond it', { limitMiB: 128, ownMiB: 140 }, 142],
 ])('Hung calls stop %s', (_title, setup, usedMiB) => {
   const world = rig(setup)
   world.fill()

@@ -10,11 +10,17 @@ import { HeapTrials, isNearlyFull } from './heap-trials.ts'
 
 const MIB = 1024 * 1024
 
-/** With ample memory, calls wait once the process has grown by this much, and their estimate explains a quarter of that. */
+/** With ample memory, calls stop once the process has grown by this much, or by the higher limit that they were given. */
 const GROWTH_BYTES = 128 * MIB
+
+/** Below this estimate, that growth is not taken for theirs. */
+const SUSPECT_BYTES = GROWTH_BYTES / 4
 
 /** In a fuller heap, the calls may take half of what was free. The service's own data may fill the rest. */
 const HEAP_SHARE = 2 / 3
+
+/** This share of the limit always counts as free. With young garbage, a healthy heap can seem to be beyond its limit. */
+const LEAST_FREE_SHARE = 1 / 64
 
 /** Beyond this estimate, each further call is discounted if its promise is garbage-collected. */
 const WATCHED_BYTES = 64 * 1024
@@ -31,6 +37,7 @@ export interface PendingCall {
 
 export class PendingCalls {
   readonly #surroundings: Pick<Surroundings, 'now' | 'heap'>
+  readonly #mostGrowthBytes: number
   readonly #growth = new HeapGrowth()
   readonly #trials = new HeapTrials()
   #position = 0
@@ -44,8 +51,10 @@ export class PendingCalls {
   #backlogAt = -Infinity
   #collected: FinalizationRegistry<PendingCall> | undefined
 
-  constructor(surroundings: Pick<Surroundings, 'now' | 'heap'>) {
+  /** `growthBytes` raises the growth at which calls stop although memory is ample. It has no effect in the simulator. */
+  constructor(surroundings: Pick<Surroundings, 'now' | 'heap'>, growthBytes: number = 0) {
     this.#surroundings = surroundings
+    this.#mostGrowthBytes = Math.max(GROWTH_BYTES, growthBytes)
   }
 
   get hasRoom(): boolean {
@@ -98,8 +107,9 @@ export class PendingCalls {
     const { usedBytes, limitBytes } = heap
     const growth = this.#growth
     growth.onReading(heap, this.#position, this.#heldBytes)
-    if (growth.bytes > GROWTH_BYTES && this.#heldBytes > GROWTH_BYTES / 4) return false
-    if (usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < limitBytes - usedBytes) return true
+    if (growth.bytes > this.#mostGrowthBytes && this.#heldBytes > SUSPECT_BYTES) return false
+    const freeBytes = Math.max(limitBytes - usedBytes, limitBytes * LEAST_FREE_SHARE)
+    if (usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < freeBytes) return true
     // If their messages explain a quarter of the growth, there is little doubt.
     return this.#heldBytes < growth.bytes / 4 && this.#trials.allows(heap, this.#surroundings.now())
   }
