@@ -85,6 +85,13 @@ async function replace(path: string, text: string): Promise<void> {
     await rm(temporary, { force: true }).catch(() => {})
     throw cause
   }
+  await syncFolder(dirname(path)).catch(() => {})
+}
+
+/** Makes the folder's entries survive a power cut. Rejects where a folder cannot be synced, as on Windows. */
+export async function syncFolder(path: string): Promise<void> {
+  await using folder = await open(path)
+  await folder.sync()
 }
 
 /** Copies owner, group and mode, as far as this process and the file system can. Never rejects. */
