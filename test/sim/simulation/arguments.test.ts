@@ -94,7 +94,7 @@ describe('The arguments of a simulation', () => {
     const refused = told(`the arguments of ${call} have ${count}:\n  ${problem}`)
     const called = async (): Promise<unknown> => (sim as unknown as Untyped)[call]?.apply(sim, [...given])
     await expect(called()).rejects.toEqual(refused)
-    expect([sim.now, sim.running, sim.traceHash]).toEqual([0, [], made({ seed: 1 }).traceHash])
+    expect([sim.now, sim.hosts.filter((host) => sim.process(host).running), sim.traceHash]).toEqual([0, [], made({ seed: 1 }).traceHash])
   })
 
   it('that are the times of clocks are numbers too', () => {

@@ -15,7 +15,7 @@ function names(sim: Simulation, observer: string): string[] {
 describe('a simulation', () => {
   it('starts its members with the first run, at virtual time 0, and they find one another', async () => {
     const sim = new Simulation({ seed: 1, members: 3 })
-    expect([sim.now, sim.running, sim.converged(), sim.cluster('m1').state]).toEqual([0, [], false, 'idle'])
+    expect([sim.now, sim.process('m1').running, sim.converged(), sim.cluster('m1').state]).toEqual([0, false, false, 'idle'])
     await sim.runUntil(() => sim.converged(), { withinMs: 2_000 })
     expect(sim.running).toEqual(['m0', 'm1', 'm2'])
     for (const name of sim.running) expect(names(sim, name)).toEqual(['m0', 'm1', 'm2'])
