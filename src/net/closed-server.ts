@@ -1,5 +1,5 @@
 /**
- * Lets a closed server finish its replies, and then ends its connections. The simulator's programs use this too.
+ * Lets a closed server finish its replies and uploads, and then ends its connections. The simulator's programs use this too.
  *
  * Node has no public list of a server's connections, and its channels miss what began before a subscription. So this reads the
  * list that `closeAllConnections()` uses. Bun and Deno lack it, and keep their own behaviour for the open requests.
@@ -8,6 +8,7 @@ import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node
 import type { Server, Socket } from 'node:net'
 import { addressText } from '../protocol/types.ts'
 import type { ServerCloseListener } from '../surroundings.ts'
+import { wrapMethod } from './wrap.ts'
 
 /** For a connection whose reply has already promised keep-alive. A busy client sends another request by then. */
 const KEEP_ALIVE_MS = 100
@@ -16,8 +17,14 @@ const KEEP_ALIVE_MS = 100
 interface Connection {
   /** Its latest request. */
   readonly incoming: IncomingMessage | null
-  /** `_httpMessage` is its current reply, until the system has taken all of that. */
-  readonly socket: Socket & { readonly _httpMessage?: ServerResponse | null }
+  readonly socket: HttpSocket
+}
+
+interface HttpSocket extends Socket {
+  /** Its current reply, until the system has taken all of that. */
+  readonly _httpMessage?: ServerResponse | null
+  /** Null once it has closed, or was upgraded to another protocol. */
+  readonly parser?: Connection | null
 }
 
 interface Connections {
@@ -65,15 +72,22 @@ function connectionsOf(server: Server): Connections | undefined {
 function endKeepAlive(server: HttpServer): () => void {
   const { keepAliveTimeout, keepAliveTimeoutBuffer } = server
   Object.assign(server, { keepAliveTimeout: KEEP_ALIVE_MS, keepAliveTimeoutBuffer: 0 })
-  for (const { incoming, socket } of connectionsOf(server)?.all() ?? []) {
+  const connections = connectionsOf(server)
+  for (const { incoming, socket } of connections?.all() ?? []) {
     const response = socket._httpMessage
+    if (incoming?.complete === false) followOpenUpload(incoming, socket)
     // The replies to pipelined requests may wait behind this one.
-    if (response?.req === incoming) closeAfterReply(incoming, response)
+    else if (response?.req === incoming) closeAfterReply(incoming, response)
   }
-  server.prependListener('request', closeAfterReply)
+  const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+    // Even for an upload, or a busy client would keep its connection for ever.
+    closeAfterReply(request, response)
+    if (connections !== undefined && request.httpVersionMajor === 1) keepAfterReply(request, response, request.socket)
+  }
+  server.prependListener('request', onRequest)
   return () => {
     Object.assign(server, { keepAliveTimeout, keepAliveTimeoutBuffer })
-    server.off('request', closeAfterReply)
+    server.off('request', onRequest)
   }
 }
 
@@ -82,4 +96,49 @@ function closeAfterReply(request: IncomingMessage, response: ServerResponse): vo
   response.shouldKeepAlive = false
   // Only to replace one, since a first header changes how writeHead() reads a list.
   if (response.hasHeader('connection')) response.setHeader('connection', 'close')
+}
+
+/** For a request that is still arriving when the server closes. */
+function followOpenUpload(request: IncomingMessage, socket: HttpSocket): void {
+  const response = socket._httpMessage
+  if (!response) return endAfterUpload(request, socket)
+  // Its reply waits behind that of a pipelined request.
+  if (response.req !== request) return void response.once('finish', () => followOpenUpload(request, socket))
+  keepAfterReply(request, response, socket)
+  // A client stops its upload at a reply that says "close".
+  wrapMethod(response, 'writeHead', (_response, _args, proceed) => {
+    if (request.complete) closeAfterReply(request, response)
+    return proceed()
+  })
+}
+
+/** A handler may reply early, and go on reading. A request loses its `socket` if a loop over it ends early. */
+function keepAfterReply(request: IncomingMessage, response: ServerResponse, socket: HttpSocket): void {
+  // Node's own listener runs between these two. It ends the connection if `_last` is set, or else starts its idle timer.
+  response.prependOnceListener('finish', () => {
+    if (!request.complete && isBeingRead(request)) Object.assign(response, { _last: false })
+  })
+  response.once('finish', () => {
+    if (!request.complete) endAfterUpload(request, socket)
+  })
+}
+
+/** The reply has been sent. This replaces the idle timer, which a pause in the upload would fire, and an unread upload would not. */
+function endAfterUpload(request: IncomingMessage, socket: HttpSocket): void {
+  socket.setTimeout(0)
+  const timer = setTimeout(() => {
+    const { parser } = socket
+    // A later request has its own ending.
+    if (!parser || (parser.incoming ?? request) !== request) return
+    if (isBeingRead(request)) timer.refresh()
+    else socket.destroy()
+  }, KEEP_ALIVE_MS).unref()
+  request.once('end', () => timer.refresh())
+}
+
+function isBeingRead(request: IncomingMessage): boolean {
+  if (!request.readable) return false
+  // Between two calls of read(), a handler may have no listener. The stream is then neither flowing nor paused.
+  const isReadByHand = request.readableDidRead && request.readableFlowing === null
+  return isReadByHand || request.listenerCount('data') + request.listenerCount('readable') > 0
 }

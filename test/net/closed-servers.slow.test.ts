@@ -4,7 +4,9 @@ import http from 'node:http'
 import { createSecureServer } from 'node:http2'
 import https from 'node:https'
 import net from 'node:net'
+import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import tls from 'node:tls'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { SERVERS } from '../../src/net/servers.ts'
@@ -33,7 +35,7 @@ async function start(kind) {
   server.on('request', (_, response) => responses.push(response))
 
   /** Resolves once the server has the requests. */
-  async function send(count = 1) {
+  async function send(count = 1, requests = GET.repeat(count)) {
     const client =
       kind === 'http'
         ? net.connect(options)
@@ -44,7 +46,7 @@ async function start(kind) {
             checkServerIdentity: () => undefined,
           })
     onTestFinished(() => void client.destroy())
-    client.write(GET.repeat(count))
+    client.write(requests)
     await expect.poll(() => responses.length, { timeout: 20_000 }).toBe(count)
     return client
   }
@@ -101,6 +103,129 @@ describe.each(Object.keys(KINDS))('A closed server of %s', (kind) => {
     void close()
     for (const response of responses.slice(1)) response.end()
     expect(connectionHeaders(await text(client))).toHaveLength(3)
+  })
+})
+
+const PUT = 'PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: 3\r\n\r\n'
+const ENDLESS = 'PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: 1000000000\r\n\r\nfirst'
+/** Longer than a closed server keeps an idle connection. */
+const PAUSE_MS = 250
+
+/** Each resolves with the body. */
+const READERS = {
+  'a loop': text,
+  'a pipe': (request) => text(request.pipe(new PassThrough())),
+  async 'calls of read()'(request) {
+    let body = ''
+    for (; body.length < 3; await sleep(PAUSE_MS)) {
+      await once(request, 'readable')
+      body += request.read() ?? ''
+    }
+    request.resume()
+    return body
+  },
+}
+
+/** Each closes the server, and sends the whole reply. */
+const MOMENTS = {
+  'before the close': async (response, close) => (await once(response.end(), 'close'), close()),
+  'around the close': (response, close) => (response.flushHeaders(), close(), response.end()),
+  'after the close': (response, close) => (close(), response.end()),
+}
+
+async function trickle(client, body = 'abc') {
+  for (const byte of body) {
+    client.write(byte)
+    await sleep(PAUSE_MS)
+  }
+}
+
+describe.each(Object.keys(KINDS))('An upload to a closed server of %s', (kind) => {
+  const readers = kind === 'http' ? Object.keys(READERS) : ['a loop']
+
+  describe.each(Object.entries(MOMENTS))('with a reply %s', (_, replyAndClose) => {
+    it.each(readers)('arrives whole if %s reads it', async (reader) => {
+      const { server, responses, send, close } = await start(kind)
+      const client = await send(1, PUT)
+      const [body, replies, closed] = [READERS[reader](responses[0].req), text(client), once(server, 'close')]
+      await replyAndClose(responses[0], () => void close())
+      await trickle(client)
+      expect([await body, connectionHeaders(await replies)]).toEqual(['abc', ['keep-alive']])
+      await closed
+    })
+
+    it.each(['never', 'no longer'])('is cut if it is %s read', async (when) => {
+      const { server, responses, send, close } = await start(kind)
+      const client = (await send(1, ENDLESS)).on('error', () => {})
+      const sending = setInterval(() => client.write('more'), 10)
+      onTestFinished(() => clearInterval(sending))
+      const [{ req: request }] = responses
+      if (when === 'no longer') request.pipe(new PassThrough().resume())
+      const [reply, closed] = [once(client, 'data'), once(server, 'close')]
+      await replyAndClose(responses[0], () => void close())
+      expect(String(await reply)).toContain('200 OK')
+      request.unpipe()
+      await closed
+    })
+  })
+
+  it('is cut if its loop has ended early', async () => {
+    const { responses, send, close } = await start(kind)
+    const client = await send(1, ENDLESS)
+    const closed = close()
+    for await (const part of responses[0].req) if (part.length > 0) break
+    responses[0].writeHead(413).end()
+    expect(await text(client)).toContain('413')
+    await closed
+  })
+
+  it.each(['read', 'unread'])('gets a reply that closes the connection once it is complete and %s', async (how) => {
+    const { responses, send, close } = await start(kind)
+    const client = await send(1, PUT)
+    const [{ req: request }] = responses
+    void close()
+    client.write('abc')
+    await (how === 'read' ? text(request) : expect.poll(() => request.complete, { timeout: 20_000 }).toBe(true))
+    responses[0].end()
+    expect(connectionHeaders(await text(client))).toEqual(['close'])
+  })
+
+  it('arrives whole if it begins after the close, and its reply closes the connection', async () => {
+    const { server, responses, send, close } = await start(kind)
+    const client = await send()
+    const replies = text(client)
+    responses[0].flushHeaders()
+    void close()
+    responses[0].end()
+    client.write(PUT)
+    const [request, response] = await once(server, 'request')
+    const body = text(request)
+    response.end()
+    await trickle(client)
+    expect([await body, connectionHeaders(await replies)]).toEqual(['abc', ['keep-alive', 'close']])
+  })
+
+  it('arrives whole behind a pipelined request', async () => {
+    const { responses, send, close } = await start(kind)
+    const client = await send(2, GET + PUT)
+    const body = text(responses[1].req)
+    void close()
+    for (const response of responses) response.end()
+    await trickle(client)
+    expect(await body).toBe('abc')
+  })
+
+  it('may be followed by a slow request, as its reply has promised', async () => {
+    const { server, responses, send, close } = await start(kind)
+    const client = await send(1, PUT)
+    const body = text(responses[0].req)
+    void close()
+    await once(responses[0].end(), 'close')
+    client.write(`abc${GET}`)
+    const [, response] = await once(server, 'request')
+    await sleep(PAUSE_MS)
+    response.end()
+    expect([await body, connectionHeaders(await text(client))]).toEqual(['abc', ['keep-alive', 'close']])
   })
 })
 

@@ -1,4 +1,5 @@
 /** The connections of a server that `onShutdown` has closed, and the handlers of `close`, in simulated programs. */
+import { connect } from 'node:net'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { ORDINARY_KEY } from '../../ordinary.ts'
@@ -120,6 +121,25 @@ it.each([
 it('A hook that awaits the end of another cluster delays that until its warning', async () => {
   const { stop } = await start({ hook: null, after: `await ${other('await cluster.closed')}` })
   expect(await stop()).toEqual(quietly(20, { stderr: expect.stringContaining('onShutdown has not settled') }))
+})
+
+it.each([
+  [
+    'arrives whole if its handler reads on',
+    `request.on('data', (part) => process.stdout.write(part))`,
+    quietly(3, { stdout: 'abc' }),
+  ],
+  ['delays nothing if nobody reads it', '', quietly(0)],
+])('An upload that has had its reply %s', async (_title, read, expected) => {
+  const after = `server.removeAllListeners('request').on('request', (request, response) => { response.end(); ${read} })`
+  const { sim, stop } = await start({ after })
+  await sim.call('m0', () => {
+    const socket = connect(8080, 'm1').on('error', () => {})
+    socket.write('PUT / HTTP/1.1\r\nhost: m1\r\ncontent-length: 3\r\n\r\n')
+    for (const [index, byte] of ['a', 'b', 'c'].entries()) setTimeout(() => socket.write(byte), 1000 * (index + 1))
+  })
+  await sim.run(100)
+  expect(await stop()).toEqual(expected)
 })
 
 it('A reply that has ended, but is still being sent, arrives whole', async () => {
