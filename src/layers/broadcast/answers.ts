@@ -7,7 +7,6 @@ import { RollcallError } from '../../errors.ts'
 const NAMED_LIMIT = 5
 
 interface AnswersContext {
-  readonly isListed: (name: string) => boolean
   readonly settled: () => void
   readonly onEnd: () => void
 }
@@ -17,12 +16,12 @@ export class Answers<Answer extends { readonly from: Member }> {
   /** The names of those whose reply is awaited. Bound: the members at the time of the call, as for the failures. */
   readonly silent: Set<string>
   readonly #failures = new Map<string, RollcallError>()
-  readonly #isListed: AnswersContext['isListed']
+  /** Whether each departed member has left gracefully, which excuses a missing reply. Key: name. Bound: the same. */
+  readonly #departures = new Map<string, boolean>()
 
-  constructor(names: readonly string[], { isListed, settled, onEnd }: AnswersContext) {
+  constructor(names: readonly string[], { settled, onEnd }: AnswersContext) {
     this.silent = new Set(names)
     this.stream = new ItemStream<Answer>({ beginning: [], mostUnread: Infinity, settled, onEnd })
-    this.#isListed = isListed
   }
 
   onReply(answer: Answer): void {
@@ -35,6 +34,15 @@ export class Answers<Answer extends { readonly from: Member }> {
     this.onGone(name)
   }
 
+  /** Only the first departure of a name counts, since a successor was not asked. */
+  onDeparture(name: string, isGraceful: boolean): void {
+    if (this.silent.has(name) || this.#failures.has(name)) this.#departures.getOrInsert(name, isGraceful)
+  }
+
+  hasLeft(name: string): boolean {
+    return this.#departures.get(name) === true
+  }
+
   /** Nothing more is expected of that member. */
   onGone(name: string): void {
     if (this.silent.delete(name) && this.silent.size === 0) this.end()
@@ -43,8 +51,8 @@ export class Answers<Answer extends { readonly from: Member }> {
   /** `cause` is why those that are still silent can no longer reply, unless the time is up. */
   end(cause?: RollcallError): void {
     if (this.stream.ended) return
-    const failures = [...this.#failures].filter(([name, error]) => this.#isListed(name) || hasRun(error))
-    const silent = [...this.silent].filter(this.#isListed)
+    const failures = [...this.#failures].filter(([name, error]) => !this.hasLeft(name) || hasRun(error))
+    const silent = [...this.silent].filter((name) => !this.hasLeft(name))
     const names = [...failures.map(([name]) => name), ...silent]
     this.stream.end(names.length === 0 ? undefined : incompleteError(names, failures[0]?.[1] ?? cause))
   }
