@@ -92,6 +92,12 @@ export class Losses {
     this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}${budget}`)
   }
 
+  onAbandoned(count: number): void {
+    this.stats.unhandled += count
+    const problem = `a loop over events() has ended, and dropped ${count} unread ${count === 1 ? 'message' : 'messages'}`
+    this.#warn('unhandled', 'abandoned', `${problem}; catch errors inside its body, and let leave() end it`)
+  }
+
   /** A reader of `events()` has fallen behind, which has a warning of its own. */
   onUnread(count: number): void {
     this.stats.unhandled += count
