@@ -4,6 +4,7 @@
  * By default, a handler's time counts from the last call that it has finished. A `timeoutMs` is fixed.
  */
 import type { Surroundings } from '../../surroundings.ts'
+import type { Consumer } from './work.ts'
 
 /** Several round trips, and about as long as a shutdown can be expected to wait. */
 export const DEPARTURE_MS = 1000
@@ -20,8 +21,8 @@ export class Deadline {
   readonly #beganAt: number
   /** From when the time counts. */
   #since: number
-  /** Key: consumer. Bound: the service's handlers. */
-  readonly #finishedAt = new Map<string, number>()
+  /** Bound: the service's handlers. */
+  readonly #finishedAt = new Map<Consumer, number>()
 
   constructor(clock: Pick<Surroundings, 'now'>, timeoutMs: number | undefined) {
     this.#clock = clock
@@ -48,7 +49,12 @@ export class Deadline {
     return this.workLeftMs <= EARLY_MS
   }
 
-  onFinished(consumer: string): void {
+  /** The handlers' time now counts from then, which may be earlier than before. The last part stays whole. */
+  countFrom(since: number): void {
+    this.#since = Math.max(since, this.#clock.now() - HANDLER_MS)
+  }
+
+  onFinished(consumer: Consumer): void {
     // A call that blocks the event loop gives extend() no turn.
     if (this.isWorkOverdue) this.#since = Math.max(this.#since, this.#finishedAt.get(consumer) ?? -Infinity)
     this.#finishedAt.set(consumer, this.#clock.now())
@@ -58,7 +64,7 @@ export class Deadline {
    * Gives the handlers that still have work their time. The first extension waits until it is needed, so that a handler
    * that is done by then lends no time to one that hangs. Later ones do not, so that what follows a long backlog has time.
    */
-  extend(hasWork: () => (consumer: string) => boolean): void {
+  extend(hasWork: () => (consumer: Consumer) => boolean): void {
     if (this.#since === this.#beganAt && !this.isWorkOverdue) return
     const isBusy = hasWork()
     for (const [consumer, at] of this.#finishedAt) if (at > this.#since && isBusy(consumer)) this.#since = at

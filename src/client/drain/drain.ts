@@ -16,6 +16,8 @@
  * Late messages reach their handlers while the drain has other work, so that a cache stays fresh for that work. `closing`
  * is the cutoff, after which none begins: it could no longer call or publish, and more may follow without end. A
  * `send()` must not be dropped, so the peers are told at the cutoff that it is refused from now on.
+ *
+ * Beside a hung handler, `closing` begins at the deadline, and waits only for the other handlers (overtime.ts).
  */
 import { RollcallError } from '../../errors.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
@@ -25,9 +27,10 @@ import type { View } from '../view.ts'
 import type { Warn } from '../warn.ts'
 import { Deadline, DEPARTURE_MS, HANDLER_MS } from './deadline.ts'
 import { Fences } from './fences.ts'
+import { Overtime } from './overtime.ts'
 import { AWAITED, type DrainPhase, STAGE, type Stage, stageOf, type WorkKind } from './stages.ts'
 import type { Ticket } from './tickets.ts'
-import { ANY_HANDLER, Registry, type Work } from './work.ts'
+import { ANY_HANDLER, type Consumer, Registry, type Work } from './work.ts'
 
 /** No event says that a lease's job is no longer awaited. */
 const RECHECK_MS = 1000
@@ -70,6 +73,7 @@ export class Drain {
   readonly #context: DrainContext
   readonly #work = new Registry()
   readonly #fences: Fences
+  readonly #overtime: Overtime
   /** Bound: the service's own calls. */
   readonly #listeners = new Set<() => void>()
   #phase: DrainPhase = 'running'
@@ -86,6 +90,7 @@ export class Drain {
   constructor(context: DrainContext) {
     this.#context = context
     this.#fences = new Fences(context.surroundings)
+    this.#overtime = new Overtime(context.surroundings, this.#work)
   }
 
   // For the features.
@@ -231,6 +236,7 @@ export class Drain {
       host.onDrain()
       this.#postDrain(this.#workLeftMs)
       if (!this.#deadline.isFixed) this.#work.onFinished = this.#onFinished
+      this.#overtime.observe()
     } else this.depart()
     if (!this.#isOver) this.#work.onChange = this.#onChange
     inStartContext(surroundings, () => {
@@ -303,6 +309,16 @@ export class Drain {
     return AWAITED[this.#phase] !== undefined
   }
 
+  /** Whether `closing` has nothing more to wait for. */
+  get #hasClosed(): boolean {
+    if (this.#phase !== 'closing' || this.#awaitsFences) return false
+    return !(this.#overtime.hasBegun ? this.#overtime.hasJobs : this.#work.awaits(STAGE.begun))
+  }
+
+  get #mayNeedOvertime(): boolean {
+    return this.#isDraining && this.#deadline?.isFixed === false && (this.isBeforeCutoff || this.#overtime.hasBegun)
+  }
+
   /** The time that handlers still have. */
   get #workLeftMs(): number {
     return this.#deadline?.workLeftMs ?? Infinity
@@ -335,6 +351,10 @@ export class Drain {
   /** Passes it unless the drain would go on without late messages. */
   #passCutoff(): void {
     if (!this.hasBegun || !this.isBeforeCutoff || this.#awaitsFences || this.#work.awaits(STAGE.own)) return
+    this.#cutOff()
+  }
+
+  #cutOff(): void {
     this.#phase = 'closing'
     this.#fences.giveUp()
     this.#refuseSends(this.#peers)
@@ -352,20 +372,38 @@ export class Drain {
     host.post({ type: 'drain', forMs, leave: leaveCommand(host, deadline.departureMs) })
   }
 
-  readonly #onFinished = (consumer: string, stage: Stage): void => {
-    if (stage > (AWAITED[this.#phase] ?? -1)) return
-    this.#deadline?.onFinished(consumer)
+  readonly #onFinished = (consumer: Consumer, stage: Stage): void => {
+    const isAwaited = stage <= (AWAITED[this.#phase] ?? -1)
+    if (isAwaited && !this.#overtime.hasBegun) this.#deadline?.onFinished(consumer)
+    if ((this.#mayNeedOvertime && this.#overtime.onFinished(consumer, stage)) || isAwaited) this.#delayRuntime()
+  }
+
+  /** A handler may have earned its time from now on. */
+  #delayRuntime(): void {
     if (this.#runtimeDeadline < this.#context.surroundings.now() + HANDLER_MS)
       this.#postDrain(HANDLER_MS + RUNTIME_STEP_MS)
   }
 
   /** Messages that have not come as far as a handler's queue may be for any handler. */
   #extend(): void {
-    if (!this.#isDraining) return
+    if (!this.#isDraining || this.#overtime.hasBegun) return
     this.#deadline?.extend(() => {
-      const { busy } = this.#work
+      const busy = this.#work.busy(STAGE.begun)
       return (consumer) => this.#awaitsFences || busy.has(ANY_HANDLER) || busy.has(consumer)
     })
+  }
+
+  /** Begins the overtime at the deadline, and then lets the deadline follow the healthy handlers. */
+  #followOvertime(): void {
+    const overtime = this.#overtime
+    if (this.#mayNeedOvertime && overtime.observe()) this.#delayRuntime()
+    if (this.#mayNeedOvertime && this.isBeforeCutoff && this.#isWorkOverdue) {
+      const since = this.#context.surroundings.now() - HANDLER_MS
+      if (overtime.begin(AWAITED[this.#phase] as Stage, since)) this.#cutOff()
+    }
+    if (!overtime.hasBegun || !(this.#isDraining || this.#isWorking)) return
+    this.#deadline?.countFrom(overtime.progressAt(this.#awaitsFences))
+    if (!this.#isDraining && this.#isWorkOverdue) this.#work.onOverdue()
   }
 
   /** New work counts at once. Its end counts in a later turn, so that what a handler's end sets off comes first. */
@@ -386,10 +424,9 @@ export class Drain {
       this.#fences.giveUp()
     }
     this.#passCutoff()
-    if (this.#phase === 'closing' && !this.#awaitsFences && !this.#work.awaits(STAGE.begun))
-      inStartContext(surroundings, () => this.depart())
     this.#extend()
-    if (this.#isDraining && this.#isWorkOverdue) inStartContext(surroundings, () => this.depart())
+    this.#followOvertime()
+    if (this.#isDraining && (this.#isWorkOverdue || this.#hasClosed)) inStartContext(surroundings, () => this.depart())
     if (this.#phase === 'departing') this.#reportWork()
     if (this.#isOver || (this.#phase === 'departing' && !this.#isWorking) || this.#check !== undefined) return
     const dueMs = [RECHECK_MS, this.#fences.awaitedUntil - surroundings.now(), this.#workLeftMs].filter((ms) => ms > 0)

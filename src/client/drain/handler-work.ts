@@ -6,12 +6,11 @@ import type { Delivery, Gap, Mailbox } from '../intake/mailbox.ts'
 import type { Drain } from './drain.ts'
 import { STAGE } from './stages.ts'
 import type { Ticket } from './tickets.ts'
-import type { Entry, HandlerCall } from './work.ts'
+import type { Consumer, Entry, HandlerCall } from './work.ts'
 
 /** The queue of that handler. */
 export interface Handler<Item extends Delivery> {
-  /** What a warning calls it. */
-  readonly name: string
+  readonly consumer: Consumer
   readonly concurrency: number
   /** The messages that wait, apart from late ones. */
   backlog(): Mailbox<Item> | undefined
@@ -44,8 +43,8 @@ export class HandlerWork<Item extends Delivery> implements Entry {
     return this.#handler.backlog()?.ticket ?? this.#late?.ticket
   }
 
-  get waitsFor(): string {
-    return this.#handler.name
+  get waitsFor(): Consumer {
+    return this.#handler.consumer
   }
 
   get hasMessage(): boolean {

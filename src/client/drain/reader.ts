@@ -37,7 +37,7 @@ export class Reader<Item> extends ItemStream<Item> {
     this.#added = beginning.length
     if (beginning.length > 0) this.#latest[ticketOfBeginning] = beginning.length
     this.#entry = {
-      consumer,
+      consumer: { name: consumer },
       get ticket(): Ticket | undefined {
         return stage()
       },

@@ -5,14 +5,17 @@ import { type Ticket, Tickets } from './tickets.ts'
 /** For messages that wait ahead of all handlers. */
 export const ANY_HANDLER: unique symbol = Symbol()
 
+/** A handler, by what a warning calls it. An object tells it from others of that name. */
+export type Consumer = string | { readonly name: string }
+
 /** A message that waits, a queue of such messages, or other work whose ticket can change. */
 export interface Entry {
   /** Undefined while a leave need not wait for it. */
   readonly ticket: Ticket | undefined
-  /** What a warning calls it. Undefined if its end has a warning of its own. */
-  readonly consumer?: string | undefined
+  /** Undefined if its end has a warning of its own. */
+  readonly consumer?: Consumer | undefined
   /** For messages that wait: the consumer whose progress is theirs too. */
-  readonly waitsFor?: string | typeof ANY_HANDLER | undefined
+  readonly waitsFor?: Consumer | typeof ANY_HANDLER | undefined
   /** Whether it has a one-way message that has yet to reach its handler. Read only at the cluster's end. */
   readonly hasMessage?: boolean | undefined
   /** A leave has run out of time for it, and is announced now. */
@@ -36,28 +39,33 @@ export class Registry {
   /** Called when work is added, or may have ended. Only the drain sets it. */
   onChange: (() => void) | undefined
   /** The same when a handler has finished a call. */
-  onFinished: ((consumer: string, stage: Stage) => void) | undefined
+  onFinished: ((consumer: Consumer, stage: Stage) => void) | undefined
   /** Bound: those of the queues. */
   readonly #entries = new Set<Entry>()
-  /** Handlers are only counted, so that a dropped promise holds no memory. Key: consumer. Bound: the service's handlers. */
-  readonly #running = new Map<string, Tickets>()
+  /** Handlers are only counted, so that a dropped promise holds no memory. Bound: the service's handlers. */
+  readonly #running = new Map<Consumer, Tickets>()
   /** This member's own requests that await a reply. */
   readonly #calls = new Tickets()
   /** The handler that is in its synchronous part. */
   #current: HandlerCall | undefined
 
-  /** How many calls of each consumer a leave would wait for. */
+  /** How many calls a leave would wait for, by the name of their consumer. */
   get unfinished(): ReadonlyMap<string, number> {
-    const counts = new Map(this.#running.entries().map(([consumer, { total }]) => [consumer, total]))
+    const counts = new Map<string, number>()
+    const add = (consumer: Consumer, count: number): void => {
+      const name = typeof consumer === 'string' ? consumer : consumer.name
+      counts.set(name, (counts.get(name) ?? 0) + count)
+    }
+    for (const [consumer, { total }] of this.#running) add(consumer, total)
     for (const { consumer, ticket } of this.#entries)
-      if (consumer !== undefined && ticket !== undefined) counts.set(consumer, (counts.get(consumer) ?? 0) + 1)
+      if (consumer !== undefined && ticket !== undefined) add(consumer, 1)
     return counts
   }
 
-  /** The consumers that have calls or messages to finish, apart from late ones. */
-  get busy(): ReadonlySet<string | typeof ANY_HANDLER> {
-    const isDue = (stage: Stage | undefined): boolean => stage !== undefined && stage < STAGE.late
-    const busy = new Set<string | typeof ANY_HANDLER>()
+  /** The consumers that have calls or messages of that stage or an earlier one. */
+  busy(upTo: Stage): ReadonlySet<Consumer | typeof ANY_HANDLER> {
+    const isDue = (stage: Stage | undefined): boolean => stage !== undefined && stage <= upTo
+    const busy = new Set<Consumer | typeof ANY_HANDLER>()
     for (const [consumer, { earliest }] of this.#running) if (isDue(earliest)) busy.add(consumer)
     for (const { ticket, consumer, waitsFor = consumer } of this.#entries)
       if (waitsFor !== undefined && isDue(ticket)) busy.add(waitsFor)

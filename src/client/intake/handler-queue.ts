@@ -55,7 +55,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   readonly holds: SenderHolds
   protected readonly concurrency: number
   readonly #context: QueueContext<M>
-  readonly #name: string
+  readonly #consumer: { readonly name: string }
   readonly #overheadBytes: number
   readonly #calls: PendingCalls
   /** Hands the inbox the messages that may begin. */
@@ -77,14 +77,14 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   constructor(context: QueueContext<M>, { name, concurrency, overheadBytes, holds }: QueueOptions) {
     this.#context = context
-    this.#name = name
+    this.#consumer = { name }
     this.#overheadBytes = overheadBytes
     this.concurrency = concurrency
     this.holds = holds
     this.#calls = new PendingCalls(context.surroundings)
     this.#feed = context.intake.inbox.feed(SHARED_TURN, { hasNext: () => this.#hasNext, next: () => this.#next() })
     this.#work = new HandlerWork(context.drain, {
-      name,
+      consumer: this.#consumer,
       concurrency,
       backlog: () => this.#mailbox,
       newMailbox: () => this.#newMailbox(),
@@ -149,7 +149,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   protected abstract canHold(item: Item): boolean
 
   protected run(item: Item, ticket: Ticket, data: unknown, start: () => Promise<unknown> | undefined): void {
-    const call: HandlerCall = { consumer: this.#name, ticket, hasCalledLeave: false }
+    const call: HandlerCall = { consumer: this.#consumer, ticket, hasCalledLeave: false }
     const result = this.#context.drain.work.run(call, start)
     if (result === undefined) return this.#onCallEnded(0)
     this.#watch(call, this.#calls.add(result, CALL_BYTES + footprintOf(data, item.payload.length)))
@@ -260,11 +260,11 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   #warnOfStall(): void {
     const reason = this.#pending < this.concurrency ? 'there is no memory for more' : 'that is its concurrency'
-    const problem = `messages have waited for ${this.#name} for ${Math.floor(this.#stalledMs / 1000)} s, and none has begun`
+    const problem = `messages have waited for ${this.#consumer.name} for ${Math.floor(this.#stalledMs / 1000)} s, and none has begun`
     const state = `${this.#pending === 1 ? '1 call is' : `${this.#pending} calls are`} pending, and ${reason}`
     const remedy = 'find what the calls wait for, and give that a timeout'
     this.#context.warn(
-      { kind: 'handler-stall', about: this.#name },
+      { kind: 'handler-stall', about: this.#consumer.name },
       'ROLLCALL_TIMEOUT',
       `${problem}: ${state}; ${remedy}`,
     )
