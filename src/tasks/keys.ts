@@ -1,5 +1,6 @@
 /** Hosts exchange only the IDs of their keys, so a key may have any length, and its text stays on its host. */
 import { hash } from 'node:crypto'
+import { firstWhere } from '../protocol/tools/lists.ts'
 import type { TaskKey } from './types.ts'
 
 export const KEYS_LIMIT = 65_536
@@ -22,6 +23,16 @@ export interface KeyList {
   /** Never 0. */
   readonly digest: number
 }
+
+/** What a host has declared, oldest first. */
+export interface Holdings {
+  /** A serial of its host. 0 until that has had a key. */
+  readonly version: number
+  /** The IDs that it claims or runs. One that it has lent is negated. */
+  readonly entries: readonly number[]
+}
+
+export const NO_HOLDINGS: Holdings = { version: 0, entries: [] }
 
 export interface OwnKeys {
   readonly list: KeyList
@@ -56,6 +67,12 @@ export function* ownKeysOf(name: string, keys: readonly TaskKey[], before: OwnKe
   }
   yield
   return { list: listOf(Float64Array.from(byId.keys()).sort()), byId, ids }
+}
+
+/** Or -1. */
+export function indexIn(ids: Ids, id: Id): number {
+  const index = firstWhere(ids, (other) => other >= id)
+  return ids[index] === id ? index : -1
 }
 
 export function union(one: Ids, other: Ids): Ids {

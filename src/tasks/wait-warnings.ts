@@ -1,6 +1,6 @@
 /** Says why keys have not started. */
 import type { TasksContext } from '../layers/tasks/client.ts'
-import type { Timer } from '../surroundings.ts'
+import { Alarm } from './alarm.ts'
 import type { Claims } from './claims.ts'
 import type { Peer } from './peer.ts'
 import type { Planner } from './planner.ts'
@@ -23,21 +23,19 @@ export interface WaitWarningsParts extends Pick<TasksContext, 'surroundings' | '
 export class WaitWarnings {
   readonly #parts: WaitWarningsParts
   /** Set only while something waits. */
-  #timer: Timer | undefined
+  readonly #alarm: Alarm
 
   constructor(parts: WaitWarningsParts) {
     this.#parts = parts
+    this.#alarm = new Alarm(parts.surroundings)
   }
 
   update(): void {
-    const { surroundings, claims, planner, nextSerial } = this.#parts
-    if (!this.#lacksHosts && planner.unassigned + claims.waiting.size === 0) {
-      this.#timer?.cancel()
-      this.#timer = undefined
-    } else if (this.#timer === undefined) {
+    const { claims, planner, nextSerial } = this.#parts
+    if (!this.#lacksHosts && planner.unassigned + claims.waiting.size === 0) this.#alarm.cancel()
+    else if (!this.#alarm.isSet) {
       const serial = nextSerial()
-      const waitMs = this.#lacksHosts ? MIN_HOSTS_MS : CONFIRMATION_MS
-      this.#timer = surroundings.timer(waitMs, () => this.#onTimeout(serial), { unref: true })
+      this.#alarm.set(this.#lacksHosts ? MIN_HOSTS_MS : CONFIRMATION_MS, () => this.#onTimeout(serial))
     }
   }
 
@@ -49,7 +47,6 @@ export class WaitWarnings {
   #onTimeout(serial: number): void {
     const { name, claims, planner, peers } = this.#parts
     const tasks = `the tasks ${JSON.stringify(name)}`
-    this.#timer = undefined
     this.update()
     if (this.#lacksHosts) {
       const problem = `minHosts is ${planner.minHosts}, and this member knows of ${planner.hostCount}`

@@ -22,7 +22,7 @@ const FILES = {
     it('loads tasks', async () => {
       const cluster = new Cluster({ name: 'one', host: '127.0.0.1', port: 0 })
       const { promise, resolve } = Promise.withResolvers()
-      const tasks = require('rollcall/tasks').createTasks(cluster, 'poll', (key) => resolve(key))
+      const tasks = require('rollcall/tasks').createTasks(cluster, 'poll', (key) => (resolve(key), () => {}))
       expect(() => tasks.set('k')).toThrow(RollcallError)
       tasks.set(['k'])
       await cluster.start()

@@ -4,24 +4,11 @@ import { describe, expect, it } from 'vitest'
 import { Cluster, prometheusText } from '../../src/index.ts'
 import { createTasks } from '../../src/tasks/index.ts'
 import { answersNode } from '../sim/node/hosts.ts'
-import { startMembers, warningsOf } from '../support/members.ts'
+import { startMembers } from '../support/members.ts'
 import { aborted, urls } from './hosts.ts'
+import { idle, start } from './start.ts'
 
 answersNode()
-
-/** `act` calls the first member's handle on its host, and then lets time pass. */
-async function start(task, { keys = ['k'], members = 1 } = {}) {
-  const service = ({ cluster }) => ({ cluster, tasks: createTasks(cluster, 'poll', task) })
-  const { sim, names, members: clusters } = await startMembers({ members, service })
-  const warnings = warningsOf(...clusters)
-  const act = async (call, ms = 100) => {
-    await sim.call(names[0], ({ tasks, cluster }) => void call(tasks, cluster))
-    await sim.run(ms)
-  }
-  await act((tasks) => tasks.set(keys))
-  const { tasks } = sim.service(names[0])
-  return { sim, names, tasks, cluster: clusters[0], warnings, act, stats: () => clusters[0].stats().tasks.poll }
-}
 
 describe('A task', () => {
   it('without a promise lasts until its signal aborts', async () => {
@@ -64,8 +51,6 @@ describe('A task', () => {
     ['rejects with something unreadable', () => Promise.reject(unreadable), 'has failed'],
     ['rejects with an abort error of its own', () => sleep(1, 0, { signal: AbortSignal.abort() }), 'has failed'],
     ['resolves', () => sleep(1), 'has ended, and is restarted'],
-    ['returns a function', () => () => {}, "clean up in signal.addEventListener('abort'"],
-    ['resolves with a function', async () => () => {}, 'has returned a function'],
   ])('that %s has its signal aborted, warns and restarts', async (_, end, text) => {
     const signals = []
     const { sim, tasks, warnings, stats } = await start((_key, { signal }) =>
@@ -81,17 +66,10 @@ describe('A task', () => {
     expect(warnings[0].message).toContain(text)
   })
 
-  it('that returns a function leaves no copy behind', async () => {
-    let copies = 0
-    const { sim } = await start(() => (copies++, () => copies--))
-    await sim.run(10_000)
-    expect(copies).toBe(0)
-  })
-
   it('pauses for 1 to 30 s, less a random part, and begins again after a run of 30 s', async () => {
     const [starts, ends] = [[], []]
-    const { sim } = await start(async () => {
-      if (starts.push(performance.now()) === 9) await sleep(30_000)
+    const { sim } = await start(async (_, { signal }) => {
+      if (starts.push(performance.now()) === 9) await sleep(30_000, undefined, { signal })
       ends.push(performance.now())
     })
     await sim.run(160_000)
@@ -104,7 +82,7 @@ describe('A task', () => {
 
   it('that waits for its restart moves at once', async () => {
     let starts = 0
-    const { sim, act } = await start(async () => (starts += 1))
+    const { sim, act } = await start(() => JSON.parse(`{${(starts += 1)}`))
     await sim.run(40_000)
     const before = starts
     let hasClosed = false
@@ -129,7 +107,9 @@ describe('A task', () => {
 
   it('that ignores its signal keeps its key, with a warning', async () => {
     let starts = 0
-    const { sim, names, tasks, act, warnings } = await start(() => (starts++, sleep(20_000)), { members: 2 })
+    const { sim, names, tasks, act, warnings } = await start((_, { signal }) => (starts++, signal && sleep(20_000)), {
+      members: 2,
+    })
     await sim.call(names[1], (other) => other.tasks.set(['k']))
     await act(() => tasks.set([]), 15_000)
     expect([tasks.running, starts]).toEqual([['k'], 1])
@@ -175,7 +155,7 @@ describe('A task', () => {
 describe('The handle', () => {
   it('passes keys on as they were given, and takes a number and its text for one', async () => {
     const given = []
-    const { tasks, act } = await start((key) => void given.push(key), {
+    const { tasks, act } = await start((key) => (given.push(key), () => {}), {
       keys: new Set([1, '1', 'a', '', 0.5, 2 ** 60]).values(),
     })
     await act(() => tasks.set(['1', 'a', '', 0.5, 2 ** 60]))
@@ -184,7 +164,7 @@ describe('The handle', () => {
   })
 
   it('knows an owner right after set(), and also on a member without keys', async () => {
-    const { sim, names, cluster } = await start(() => {}, { members: 2 })
+    const { sim, names, cluster } = await start(idle, { members: 2 })
     expect(await sim.call(names[0], ({ tasks }) => (tasks.set(['k', 'new']), tasks.ownerOf('new')))).toBe(cluster.self)
     await sim.run(100)
     const { tasks } = sim.service(names[1])
@@ -220,8 +200,8 @@ describe('The handle', () => {
   })
 
   it('keeps the tasks of different names apart', async () => {
-    const { act, tasks, cluster } = await start(() => {})
-    await act(() => createTasks(cluster, 'other', () => {}).set(['k', 'l']))
+    const { act, tasks, cluster } = await start(idle)
+    await act(() => createTasks(cluster, 'other', idle).set(['k', 'l']))
     await act(() => tasks.set([]))
     const text = prometheusText(cluster.stats())
     for (const line of [
@@ -254,7 +234,7 @@ describe('Wrong input', () => {
     ['too many', Array(65_537).keys(), 'over 65536 keys'],
     ['an endless iterator', endless(), 'over 65536 keys'],
   ])('to set(), such as %s, changes nothing', async (_, keys, text) => {
-    const { sim, tasks } = await start(() => {})
+    const { sim, tasks } = await start(idle)
     expect(() => tasks.set(keys)).toThrow(
       expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(text) }),
     )
@@ -274,6 +254,6 @@ describe('Wrong input', () => {
       'an observer cannot',
     )
     await cluster.close()
-    expect(() => createTasks(cluster, 'other', () => {})).toThrow('the cluster is closed')
+    expect(() => createTasks(cluster, 'other', idle)).toThrow('the cluster is closed')
   })
 })

@@ -15,13 +15,14 @@ export const NAMES = podNames(64)
 
 /**
  * Needs `answersNode()`. `keys(host)` is what a member sets at its start: undefined for nothing, and false for no
- * tasks at all. `before(host)` runs first in its service. The other fields go to the simulation.
+ * tasks at all. `before(host)` runs first in its service. `setBroken(host, true)` makes all its tasks fail. The other fields go to the simulation.
  */
 export function hostsOf({
   members = 3,
   keys = (_host) => urls(60),
   stopMs = (_key) => 20,
   minHosts = 1,
+  weight = (_host) => 1,
   create = createTasks,
   options = (_host) => ({}),
   before = (_host) => {},
@@ -29,6 +30,8 @@ export function hostsOf({
 } = {}) {
   const spans: Span[] = []
   const warnings = []
+  const broken = new Set<string>()
+  const onBreak = new Map<Span, () => void>()
   const sim = new Simulation({
     seed: 1,
     ...rest,
@@ -44,16 +47,19 @@ export function hostsOf({
         const span = { key, host: name, from: sim.now, to: Infinity }
         spans.push(span)
         open.add(span)
-        await aborted(signal)
+        if (!broken.has(name)) await Promise.race([aborted(signal), new Promise((wake) => onBreak.set(span, wake))])
+        onBreak.delete(span)
+        Object.assign(span, { kind: signal.reason?.kind })
         await sleep(stopMs(key))
         end(span)
+        if (!signal.aborted) throw new Error('no route to the database')
       }
       const own = keys(name)
       const service = {
         tasks: undefined,
         keys: undefined,
         set(given) {
-          service.tasks ??= create(cluster, 'poll', task, { minHosts })
+          service.tasks ??= create(cluster, 'poll', task, { minHosts, weight: weight(name) })
           if (given !== undefined) service.tasks.set((service.keys = given))
         },
         close() {
@@ -76,6 +82,12 @@ export function hostsOf({
     loads: () => sim.running.map((host) => runningOn(host).length),
     set: (host, given) => sim.service(host).set(given),
     close: (host) => void sim.service(host).close(),
+    setBroken(host, isBroken) {
+      if (!isBroken) return void broken.delete(host)
+      broken.add(host)
+      sim.tell(host, () => onBreak.forEach((wake, span) => span.host === host && wake()))
+    },
+    stats: (host) => sim.cluster(host).stats().tasks.poll,
     measure: (wanted, since = 0) => measure(spans, wanted, since, sim.now),
     /** The bytes that the members have sent for tasks. */
     bytes: () =>

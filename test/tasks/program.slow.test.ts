@@ -10,7 +10,7 @@ const save = entryFiles()
 const PROGRAM = `import { Cluster } from 'rollcall'
 import { createTasks } from 'rollcall/tasks'
 const cluster = new Cluster({ seeds: 'm0,m1', leaveOn: ['SIGTERM'] })
-export const tasks = createTasks(cluster, 'poll', () => {})
+export const tasks = createTasks(cluster, 'poll', () => () => {})
 tasks.set([1, 2, 3, 4])
 await cluster.start()`
 

@@ -11,9 +11,13 @@ const RUNS = {
   numRuns: Number(process.env['ROLLCALL_RUNS'] ?? (IS_FULL ? 400 : 40)),
 }
 
-it('No key runs twice through starts, leaves, set() and close(), under loss', { timeout: 600_000 }, async () => {
-  await fc.assert(noOverlap(), RUNS)
-})
+it(
+  'No key runs twice through starts, leaves, set(), close() and failures, under loss',
+  { timeout: 600_000 },
+  async () => {
+    await fc.assert(noOverlap(), RUNS)
+  },
+)
 
 it('Each key runs exactly once after partitions, pauses and crashes have ended', { timeout: 600_000 }, async () => {
   await fc.assert(onceAfterHeal(), RUNS)

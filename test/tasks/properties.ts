@@ -1,11 +1,14 @@
 /** Random histories of hosts. The mutants run them too. */
 import * as fc from 'fast-check'
 import { expect } from 'vitest'
+import { createTasks } from '../../src/tasks/index.ts'
 import { hostsOf, NAMES, urls } from './hosts.ts'
 import { STEADY } from './spans.ts'
 
 const POOL = urls(12)
 const SLOTS = 6
+/** The longest pause before a restart. Unequal lists are balanced by then too. */
+const SETTLE_MS = 31_000
 /** The seed of all others. It never ends, so a newcomer always finds the cluster. */
 const [ANCHOR] = NAMES
 
@@ -20,13 +23,18 @@ const afterMs = fc.constantFrom(0, 0, 1, 3, 10, 40, 150, 1000)
 const step = (type, fields = {}) => fc.record({ type: fc.constant(type), host, afterMs, ...fields })
 const forMs = fc.constantFrom(2000, 8000, 15_000)
 
+/** Of a process. `isOld` needs a `create` that knows the last release. */
+const traits = fc.record({ weight: fc.constantFrom(1, 1, 1, 3), isOld: fc.boolean() })
+
 const CHANGES = [
-  step('start', { keys: initialKeys }),
+  step('start', { keys: initialKeys, traits }),
   step('leave'),
   step('set', { keys }),
   step('open'),
   step('close'),
 ]
+/** A loan takes about 15 s. */
+const FAILURES = [step('break', { afterMs: fc.constantFrom(1000, 20_000) }), step('repair')]
 const FAULTS = [
   step('crash'),
   step('pause', { forMs }),
@@ -43,15 +51,18 @@ const historyOf = (steps) =>
     latencyMs: fc.constantFrom(1, 20),
     stopMs: fc.constantFrom(0, 30, 400),
     initial: fc.array(initialKeys, { minLength: 1, maxLength: 4, size: 'max' }),
+    initialTraits: fc.array(traits, { minLength: 4, maxLength: 4 }),
     steps: fc.array(fc.oneof(...steps), { maxLength: 16, size: 'max' }),
   })
 
-/** Returns once the network is whole again. */
-async function play({ seed, thread, loss, latencyMs, stopMs, initial, steps }, create) {
+/** Returns once the network is whole again, and no task fails. */
+async function play({ seed, thread, loss, latencyMs, stopMs, initial, initialTraits, steps }, create = createTasks) {
+  const traitsOf = new Map(initialTraits.map((each, index) => [NAMES[index], each]))
   const startsWith = new Map(initial.map((given, index) => [NAMES[index], given]))
   const hosts = hostsOf({
     seed,
-    create,
+    create: (cluster, ...rest) => create(cluster, ...rest, traitsOf.get(cluster.self.name)),
+    weight: (name) => traitsOf.get(name).weight,
     members: initial.length,
     network: { loss, latencyMs, duplication: loss, reordering: { chance: loss, byMs: 60 } },
     options: () => ({ thread, seeds: [ANCHOR] }),
@@ -69,12 +80,15 @@ async function play({ seed, thread, loss, latencyMs, stopMs, initial, steps }, c
     const actions = {
       start() {
         startsWith.set(name, given.keys)
+        traitsOf.set(name, given.traits)
         sim[sim.hosts.includes(name) ? 'restart' : 'add'](name)
       },
       leave: () => sim.leave(name),
       open: () => sim.tell(name, () => hosts.set(name)),
       set: () => sim.tell(name, () => hosts.set(name, given.keys)),
       close: () => sim.tell(name, () => hosts.close(name)),
+      break: () => hosts.setBroken(name, true),
+      repair: () => hosts.setBroken(name, false),
       crash: () => sim.crash(name),
       pause: () => sim.pause(name, given.forMs),
       partition: () => up.length > 1 && sim.partition(up.length > 2 && name !== other ? [name, other] : [name]),
@@ -85,7 +99,17 @@ async function play({ seed, thread, loss, latencyMs, stopMs, initial, steps }, c
     await sim.run(waitMs)
   }
   sim.heal()
+  for (const name of sim.hosts) hosts.setBroken(name, false)
   return hosts
+}
+
+/** Lent keys count as waiting. They return after five minutes and one of trial, and the trial may be a key that has gone. */
+async function settle(hosts) {
+  const isWaiting = (name) => hosts.stats(name)?.waiting > 0
+  const hasLent = hosts.warnings.some((message) => message.includes('has lent'))
+  for (let minutes = 0; hasLent && minutes < 10 && hosts.sim.running.some(isWaiting); minutes++)
+    await hosts.sim.run(60_000)
+  await hosts.sim.run(SETTLE_MS)
 }
 
 async function expectEachKeyOnce(hosts) {
@@ -99,26 +123,27 @@ async function expectEachKeyOnce(hosts) {
     for (const other of sim.running.filter((each) => sim.service(each).tasks !== undefined))
       for (const key of runningOn(name)) expect(sim.service(other).tasks.ownerOf(key)?.name).toBe(name)
   }
+  expect(sim.running.filter((name) => hosts.stats(name)?.waiting > 0)).toEqual([])
   const bytes = hosts.bytes()
   await sim.run(3000)
   expect(hosts.bytes()).toBe(bytes)
 }
 
-/** Starts, leaves, `set()` and `close()` under loss. */
+/** Starts, leaves, `set()`, `close()` and failing tasks under loss. `create` also gets the traits of its process. */
 export const noOverlap = (create?) =>
-  fc.asyncProperty(historyOf(CHANGES), async (history) => {
+  fc.asyncProperty(historyOf([...CHANGES, ...FAILURES]), async (history) => {
     await using hosts = await play(history, create)
-    await hosts.sim.run(10_000)
+    await settle(hosts)
     expect(hosts.measure(POOL).overlapMs, 'overlap').toBe(0)
     await expectEachKeyOnce(hosts)
   })
 
 /** The same with partitions, pauses and crashes. */
 export const onceAfterHeal = (create?) =>
-  fc.asyncProperty(historyOf([...CHANGES, ...FAULTS]), async (history) => {
+  fc.asyncProperty(historyOf([...CHANGES, ...FAILURES, ...FAULTS]), async (history) => {
     await using hosts = await play(history, create)
     await hosts.sim.run(16_000)
     await hosts.sim.runUntil(() => hosts.sim.converged(), { withinMs: 300_000 })
-    await hosts.sim.run(8000)
+    await settle(hosts)
     await expectEachKeyOnce(hosts)
   })

@@ -26,6 +26,8 @@ export type TasksEvent =
   | { readonly type: 'leave'; readonly listing: number }
   /** Whether each peer has answered a hello, and this member lists all the users that they have named. */
   | { readonly type: 'met'; readonly hasMetAll: boolean }
+  /** This member has stalled for long enough to be removed. */
+  | { readonly type: 'absent' }
   /** A statement has long been unable to reach that peer, which is alive and uses tasks. The name may be closed. */
   | { readonly type: 'undelivered'; readonly name: string; readonly peer: string }
   | StatementEvent

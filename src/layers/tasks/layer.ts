@@ -2,6 +2,7 @@
  * Delivers the latest statement of `rollcall/tasks` to each peer, and answers for a member that is no host. It has
  * datagrams of its own, since a stream waits while the service is behind with its messages.
  */
+import type { Absence } from '../../protocol/detection/absences.ts'
 import { type RoundTrip, timeoutOf, withSample } from '../../protocol/detection/round-trip.ts'
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
@@ -87,6 +88,8 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   /** How late both of the last two wake-ups were. An ack may wait as long to be read, but a single stall says nothing of that. */
   #lateMs = 0
   #lastLateMs = 0
+  /** When the latest stall of a probe interval or more has ended. */
+  #stallEndedAt: Instant | undefined
 
   constructor(context: LayerContext<TasksEvent>, now: Instant) {
     const streams = context.layer(STREAMS)
@@ -156,6 +159,13 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
   onWakeUp(lateMs: number): void {
     this.#lateMs = Math.min(lateMs, this.#lastLateMs, LONGEST_RETRY_MS)
     this.#lastLateMs = lateMs
+  }
+
+  /** A `removed` without a stall is also heard at the end of a partition. */
+  onAbsence(absence: Absence, now: Instant): void {
+    if (absence.kind === 'stalled' && absence.forMs >= this.#context.settings.probeIntervalMs) this.#stallEndedAt = now
+    const wasAbsent = absence.kind === 'long-jump' || (absence.kind === 'removed' && now === this.#stallEndedAt)
+    if (wasAbsent && this.#serial > 0) this.#context.emit({ type: 'absent' })
   }
 
   onBackpressure({ isBlocked }: Backpressure): void {
