@@ -117,22 +117,24 @@ it.each<[Record<string, string>, string[]]>([
   [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['ForeignPacketsOrWrongKeys']],
   [{ 'rollcall_object_failed_saves_total{kind="room"}': '0+1x15' }, ['ObjectQueriesFail']],
   [{ 'rollcall_object_refused_saves_total{kind="room"}': '0+9x15' }, []],
-  [
-    { 'rollcall_task_restarts_total{tasks="poll"}': '0+2x15', 'rollcall_tasks_waiting{tasks="poll"}': '1+0x15' },
-    ['TasksDoNotRun'],
-  ],
-  [
-    { 'rollcall_task_restarts_total{tasks="poll"}': '0+2x15', 'rollcall_tasks_waiting{tasks="poll"}': '0+0x15' },
-    ['TasksDoNotRun'],
-  ],
-  [
-    {
-      'rollcall_task_restarts_total{tasks="poll"}': '0+0x13 9 9',
-      'rollcall_tasks_waiting{tasks="poll"}': '0+0x13 9 0',
-    },
-    [],
-  ],
 ])('%j fires %j', (series, alerts) => expectAlerts(series, alerts))
+
+it.each([
+  ['one key of 2,000 that keeps failing', '1999x15', '1x15', '0+2x15', true],
+  ['the same with a connect that takes 10 s', '1999x15', '1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1', '0+2x15', true],
+  ['the only task, which fails every two minutes', '1x15', '0x15', '0 0 1 1 2 2 3 3 4 4 5 5 6 6 7 7', true],
+  ['lent keys, and their trials', '0x15', '10x15', '40x5 41x5 42x3', true],
+  ['a restart every 90 s among 2,000', '2000x15', '0x6 1 0x7', '0 1 1 2 3 3 4 5 5 6 7 7 8 9 9 10', false],
+  ['three restarts a second among 2,000', '1998x15', '2x15', '0+180x15', false],
+  ['an outage of a minute', '9x8 0 9x5', '0x8 9 0x5', '0x8 36 45x5', false],
+])('tasks with %s', (_title, running, waiting, restarts, fires) => {
+  const series = {
+    'rollcall_tasks_running{tasks="poll"}': running,
+    'rollcall_tasks_waiting{tasks="poll"}': waiting,
+    'rollcall_task_restarts_total{tasks="poll"}': restarts,
+  }
+  expectAlerts(series, fires ? ['TasksDoNotRun'] : [])
+})
 
 it.each([
   [2, []],
@@ -140,7 +142,7 @@ it.each([
 ])('two hosts of tasks with minHosts %i fire %j', async (minHosts, alerts) => {
   await using sim = new Simulation({ seed: 1, members: 2, warm: true })
   await sim.run(100)
-  for (const name of sim.hosts) createTasks(sim.cluster(name), 'poll', () => {}, { minHosts }).set(['a', 'b'])
+  for (const name of sim.hosts) createTasks(sim.cluster(name), 'poll', () => () => {}, { minHosts }).set(['a', 'b'])
   await sim.run(1000)
   expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), alerts)
 })
