@@ -1,24 +1,69 @@
-/** Tasks beside a member of the last release that hosts none. */
-import { expect, it } from 'vitest'
-import { ordinaryOptions, podNames } from '../ordinary.ts'
-import { Fleet } from '../processes/fleet.ts'
-import { hostTasks } from '../processes/tasks.ts'
-import { LAST_RELEASE, rootOf } from './builds.ts'
+/** Hosts of the last release beside current ones. The simulated ones run its tasks on a current member. */
+import * as fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { createTasks } from '../../src/tasks/index.ts'
+import { IS_FULL } from '../full.ts'
+import { podName } from '../ordinary.ts'
+import { expectSmoothReplacement, processHosts } from '../processes/task-hosts.ts'
+import { answersNode } from '../sim/node/hosts.ts'
+import { hostsOf, NAMES, urls } from '../tasks/hosts.ts'
+import { noOverlap, onceAfterHeal } from '../tasks/properties.ts'
+import { LAST_RELEASE, load, rootOf } from './builds.ts'
 
-it('A seed of the last release holds up no task, and gets no datagram that it does not know', async () => {
-  const keys = Array.from({ length: 40 }, (_, index) => `key ${index}`)
-  const [seed, ...names] = podNames(3)
-  const fleet = new Fleet()
-  const old = await fleet.start(seed, rootOf(LAST_RELEASE), ordinaryOptions(seed))
-  const hosts = []
-  for (const name of names)
-    hosts.push(
-      await fleet.start(name, rootOf('current'), ordinaryOptions(name), (member) => member.run(hostTasks, keys)),
-    )
-  const runningOn = (host) => host.run(({ state }) => state.tasks.running.length)
+const last = load(LAST_RELEASE, 'rollcall/tasks')
 
-  await expect.poll(() => runningOn(hosts[1]), { timeout: 10_000 }).toBeGreaterThan(0)
-  await fleet.stop(hosts[0])
-  await expect.poll(() => runningOn(hosts[1]), { timeout: 10_000 }).toBe(keys.length)
-  expect(await old.run(({ cluster }) => cluster.stats().received.dropped.kind)).toBe(0)
+function createOldTasks(cluster, name, task, { minHosts }) {
+  const tasks = last.createTasks(cluster, name, task, { minHosts })
+  const { plugin } = cluster.tasksClient
+  // Its own layer has no such event.
+  plugin.onEvent = (event) => event.type === 'absent' || Object.getPrototypeOf(plugin).onEvent.call(plugin, event)
+  return tasks
+}
+
+it('Eight processes with 2,000 keys roll forward and back without an overlap, or a gap of a second', async () => {
+  const hosts = processHosts(urls(2000))
+  const [old, current] = [rootOf(LAST_RELEASE), rootOf('current')]
+  for (let index = 0; index < 8; index++) await hosts.start(podName(index), { build: old })
+  await expectSmoothReplacement(hosts, [current, old])
+})
+
+describe('In the simulator', () => {
+  answersNode()
+
+  const [A, B, C, D] = NAMES
+  const RUNS = {
+    seed: Number(process.env['ROLLCALL_SEED'] ?? 1),
+    numRuns: Number(process.env['ROLLCALL_RUNS'] ?? (IS_FULL ? 400 : 60)),
+  }
+  const byTraits = (cluster, name, task, options, { isOld }) =>
+    (isOld ? createOldTasks : createTasks)(cluster, name, task, options)
+  const oldOn = (old) => (cluster, name, task, options) =>
+    byTraits(cluster, name, task, options, { isOld: cluster.self.name === old })
+
+  it('no key runs twice', () => fc.assert(noOverlap(byTraits), RUNS))
+
+  it('each key runs once after a fault', () => fc.assert(onceAfterHeal(byTraits), RUNS))
+
+  it.each([
+    ['a host', urls(200)],
+    ['a member without keys', undefined],
+  ])('%s of the last release names the right owners, and the loads are even once it has left', async (_, own) => {
+    const keys = urls(200)
+    await using hosts = hostsOf({ members: 4, create: oldOn(A), keys: (host) => (host === A ? own : keys) })
+    const { sim } = hosts
+    await sim.run(5000)
+    for (const host of sim.running)
+      for (const key of hosts.runningOn(host)) expect(sim.service(A).tasks.ownerOf(key).name).toBe(host)
+    sim.leave(A)
+    await sim.run(2000)
+    expect([B, C, D].map((host) => hosts.runningOn(host).length).toSorted((a, b) => a - b)).toEqual([66, 67, 67])
+  })
+
+  it('a call for a key on a host of the last release says so', async () => {
+    await using hosts = hostsOf({ members: 2, create: oldOn(A) })
+    await hosts.sim.run(3000)
+    const error = await hosts.sim.call(B, ({ tasks }) => tasks.call(hosts.runningOn(A)[0]).catch((thrown) => thrown))
+    const message = expect.stringContaining(`is on "${A}", but it runs rollcall 0.20`)
+    expect(error).toMatchObject({ code: 'ROLLCALL_REMOTE', mayHaveRun: false, message })
+  })
 })
