@@ -1,5 +1,6 @@
 /** The data of topics and direct messages: what JSON carries, and also binary data, dates, `undefined` and every number. */
 import { isPlainObject, isTypedArrayOfNumbers, typeTag } from '../input/realm.ts'
+import type { Allocate } from '../wire/bytes.ts'
 import { pathTo, TYPED_ARRAY_REMEDY } from '../wire/metadata.ts'
 import { DATA_DEPTH_LIMIT, type Decoded, type Encoded, ENCODED_LIMIT } from './format.ts'
 import { readPayload } from './reader.ts'
@@ -10,12 +11,17 @@ let spareEncoder: DataEncoder | undefined
 
 /**
  * Throws only what a getter or `toJSON` throws. The first `headroom` bytes are zero, for the caller's header.
- * Small results are views of Node's buffer pool. Paths begin with `root`.
+ * By default, small results are views of Node's buffer pool. Paths begin with `root`.
  */
-export function encodeData(value: unknown, headroom: number = 0, root: string = 'data'): Encoded {
+export function encodeData(
+  value: unknown,
+  headroom: number = 0,
+  root: string = 'data',
+  allocate: Allocate = Buffer.allocUnsafe,
+): Encoded {
   const encoder = spareEncoder ?? new DataEncoder()
   spareEncoder = undefined
-  const encoded = encoder.encode(value, headroom, root)
+  const encoded = encoder.encode(value, headroom, root, allocate)
   if (encoded.ok) spareEncoder = encoder
   return encoded
 }
@@ -34,10 +40,10 @@ class DataEncoder {
   readonly #parents: object[] = []
   readonly #keys: (string | number)[] = []
 
-  encode(value: unknown, headroom: number, root: string): Encoded {
+  encode(value: unknown, headroom: number, root: string, allocate: Allocate): Encoded {
     try {
       this.#value(value)
-      return { ok: true, bytes: this.#writer.finish(headroom) }
+      return { ok: true, bytes: this.#writer.finish(headroom, allocate) }
     } catch (error) {
       if (error instanceof Overflow)
         return {

@@ -1,6 +1,7 @@
 /** The payloads of `send`, `ask` and replies, which hold what topic data may, and those of presence. */
 import type { Allocate } from '../wire/bytes.ts'
 import type { Metadata } from '../wire/metadata.ts'
+import { LARGE_BYTES } from '../wire/spare-buffers.ts'
 import { encodeData } from './data.ts'
 import { type Decoded, type Encoded, HEADROOM_BYTES } from './format.ts'
 import { readPayload } from './reader.ts'
@@ -8,14 +9,15 @@ import { readPayload } from './reader.ts'
 /** Payloads whose headroom nobody has used yet. */
 const withHeadroom = new WeakSet<Uint8Array>()
 
-/** Throws only what a getter or `toJSON` throws. `undefined` counts as `null`. */
-export function encodeDirectPayload(value: unknown): Encoded {
-  const encoded = encodeData(value ?? null, HEADROOM_BYTES, 'message')
+/** Throws only what a getter or `toJSON` throws. `undefined` counts as `null`. A long payload is put into `allocateLarge`'s memory. */
+export function encodeDirectPayload(value: unknown, allocateLarge: Allocate = Buffer.allocUnsafeSlow): Encoded {
+  const allocate: Allocate = (length) => (length < LARGE_BYTES ? Buffer.allocUnsafe(length) : allocateLarge(length))
+  const encoded = encodeData(value ?? null, HEADROOM_BYTES, 'message', allocate)
   if (!encoded.ok) return encoded
   const { buffer, byteOffset, length } = encoded.bytes
   const bytes = new Uint8Array(buffer, byteOffset + HEADROOM_BYTES, length - HEADROOM_BYTES)
   // A view of Node's pool would hold all of it while queued, and take all of it to a worker thread.
-  if (buffer.byteLength !== length) return { ok: true, bytes: new Uint8Array(bytes) }
+  if (length < LARGE_BYTES) return { ok: true, bytes: new Uint8Array(bytes) }
   withHeadroom.add(bytes)
   return { ok: true, bytes }
 }

@@ -1,7 +1,9 @@
 /** Converts between the service's values and the payloads of messages, requests and broadcasts. */
 import { atOnce, printed } from '../checks.ts'
 import { RollcallError } from '../errors.ts'
+import type { Allocate } from '../wire/bytes.ts'
 import { type EncodedMetadata, encodePlain, TYPED_ARRAY_REMEDY } from '../wire/metadata.ts'
+import { borrowBytes, recycleBytes } from '../wire/spare-buffers.ts'
 import type { Decoded } from './format.ts'
 import { decodeDirectPayload, encodeDirectPayload } from './message.ts'
 import { MESSAGE_LIMIT } from './datagram.ts'
@@ -30,8 +32,8 @@ export function encoded(data: unknown): Uint8Array {
 }
 
 /** The same for `send`, `ask` and replies, which take what a topic takes. */
-export function encodedDirect(value: unknown): Uint8Array {
-  const result = encodeDirectPayload(value)
+export function encodedDirect(value: unknown, allocateLarge?: Allocate): Uint8Array {
+  const result = encodeDirectPayload(value, allocateLarge)
   if (!result.ok) throw new RollcallError('ROLLCALL_MESSAGE', `${result.path} ${result.problem}`)
   return result.bytes
 }
@@ -43,6 +45,18 @@ export function encodeCallPayload(value: unknown): Uint8Array {
 
 export function decodeCallPayload(bytes: Uint8Array): Decoded<unknown> {
   return bytes.length === 0 ? { ok: true, value: undefined } : decodeDirectPayload(bytes)
+}
+
+/** Like {@link encodeCallPayload}, for bytes that are sent once and recycled then. */
+export function disposableCallPayload(value: unknown): Uint8Array {
+  return value === undefined ? new Uint8Array() : encodedDirect(value, borrowBytes)
+}
+
+/** Decodes the bytes and recycles them, so they must not be read again. The value shares no memory with them. */
+export function consumeCallPayload(bytes: Uint8Array): Decoded<unknown> {
+  const decoded = decodeCallPayload(bytes)
+  recycleBytes(bytes)
+  return decoded
 }
 
 /** `option` is the name under which the user has passed `read`. Never throws. */

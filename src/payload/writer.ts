@@ -2,6 +2,7 @@
  * Writes MessagePack in one pass, and stops as soon as the size limit is exceeded. Plain data gets the same bytes as from
  * msgpackr, so it fits the same limits.
  */
+import type { Allocate } from '../wire/bytes.ts'
 import { ENCODED_LIMIT, EXTENSIONS } from './format.ts'
 
 const FIXSTR_LIMIT = 31
@@ -23,8 +24,8 @@ export class Writer {
   #length = 0
 
   /** Returns a copy of what was written, behind `headroom` zero bytes, and empties the writer. */
-  finish(headroom: number): Uint8Array {
-    const bytes = Buffer.allocUnsafe(headroom + this.#length)
+  finish(headroom: number, allocate: Allocate): Uint8Array {
+    const bytes = allocate(headroom + this.#length)
     for (let index = 0; index < headroom; index++) bytes[index] = 0
     this.#buffer.copy(bytes, headroom, 0, this.#length)
     this.#length = 0

@@ -66,6 +66,17 @@ export function methodsContract(driver: ContractDriver): void {
         expect(heard).toEqual(['read ask'])
       })
 
+      it('never changes large data that a handler or a caller has kept', async () => {
+        const { callee, call } = await start()
+        const sent = Array.from({ length: 12 }, (_, index) => Buffer.alloc(60_000 - 100 * index, `${index},`))
+        const [kept, replies] = [[], []]
+        callee.method('keep').handle(async (data) => (kept.push(data), data))
+        for (const data of sent.slice(0, 6)) replies.push(await world.settle(call('keep', data)))
+        replies.push(...(await world.settle(Promise.all(sent.slice(6).map((data) => call('keep', data))))))
+        const isIntact = (data, index) => data.equals(sent[index]) && data.buffer.byteLength === data.length
+        expect([kept.map(isIntact), replies.map(isIntact)]).toEqual([sent.map(() => true), sent.map(() => true)])
+      })
+
       it('starts its handlers in order with those of ask(), after call() has returned', async () => {
         const { caller, callee, call } = await start()
         const seen = []

@@ -6,7 +6,7 @@ import { RollcallError } from '../../errors.ts'
 import type { WithText } from '../../input/normalize.ts'
 import type { MethodHandler, MethodHandlers } from './method-handlers.ts'
 import type { CallOptions, Method, MethodOptions } from './method.ts'
-import { decodeCallPayload, encodeCallPayload, readingOf } from '../../payload/values.ts'
+import { consumeCallPayload, disposableCallPayload, readingOf } from '../../payload/values.ts'
 import type { RequestKind, Requests } from './requests.ts'
 
 /** The name is also a label in Prometheus, and a key in `stats()`. */
@@ -31,8 +31,8 @@ export function methodHandle<In, Out, M>(
   const { read, readReply } = options
   const kind: RequestKind<M> = {
     method: name,
-    encode: encodeCallPayload,
-    readReply: (bytes) => readingOf(decodeCallPayload(bytes), readReply, 'readReply'),
+    encode: disposableCallPayload,
+    readReply: (bytes) => readingOf(consumeCallPayload(bytes), readReply, 'readReply'),
   }
   return {
     name,

@@ -9,6 +9,7 @@
  */
 import { putUint16, uint16At } from '../../wire/bytes.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
+import { borrowBytes } from '../../wire/spare-buffers.ts'
 import { STREAM_MESSAGE_LIMIT } from './limits.ts'
 import { MessageQueue, type Queued } from './message-queue.ts'
 
@@ -188,7 +189,7 @@ export class Reassembler {
     const length = this.#length
     this.#length = 0
     if (this.#fragments.length === 0) return last
-    const data = new Uint8Array(length)
+    const data = borrowBytes(length)
     let at = 0
     for (const fragment of this.#fragments) {
       data.set(fragment, at)

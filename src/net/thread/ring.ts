@@ -6,6 +6,7 @@
  *
  * A value is a cell with a tag and an operand, followed by its contents. Strings are interned, as most are keys.
  */
+import { borrowBytes, LARGE_BYTES } from '../../wire/spare-buffers.ts'
 
 /** Cells of 8 bytes. A power of two, so that positions may wrap around as 32-bit integers. */
 const CELLS = 131_072
@@ -151,7 +152,7 @@ export class Ring {
   }
 
   #decodeBytes(length: number): Uint8Array {
-    const bytes = Buffer.allocUnsafe(length)
+    const bytes = length < LARGE_BYTES ? Buffer.allocUnsafe(length) : Buffer.from(borrowBytes(length).buffer, 0, length)
     const offset = 8 * this.#advance(Math.ceil(length / 8))
     const untilEnd = DATA_BYTES - offset
     bytes.set(this.#bytes.subarray(offset, offset + length))
