@@ -5,6 +5,7 @@ import type { Cluster } from '../../../src/index.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { type Spread, spread } from './figures.ts'
 import { startReal } from './sockets.ts'
+import { type Turn, warmUpInTurns } from './warm-up.ts'
 
 export interface BroadcastsOptions {
   readonly members: number
@@ -62,16 +63,23 @@ export async function measureBroadcasts(options: BroadcastsOptions): Promise<Bro
 export async function measureRealBroadcasts(members: number, broadcasts: number, nowMs: () => number): Promise<number> {
   const clusters = await startReal(members)
   try {
-    const tookMs: number[] = []
-    for (let number = 0; number < broadcasts; number++) {
+    let said = 0
+    const timeOne = async (): Promise<number> => {
+      const number = said++
       const speaker = clusters[number % members] as Cluster
       const others = clusters.filter((cluster) => cluster !== speaker)
       const heard = others.map((cluster) => new Promise<void>((resolve) => cluster.once('message', () => resolve())))
       const saidAt = nowMs()
       await Promise.all([speaker.broadcast(number), ...heard])
-      tookMs.push(nowMs() - saidAt)
+      return nowMs() - saidAt
     }
-    return spread(tookMs).medianMs
+    const turnOf = async (calls: number): Promise<Turn> => {
+      const tookMs: number[] = []
+      while (tookMs.length < calls) tookMs.push(await timeOne())
+      return { calls, cost: spread(tookMs).medianMs }
+    }
+    await warmUpInTurns([() => turnOf(10)])
+    return (await turnOf(broadcasts)).cost
   } finally {
     await Promise.all(clusters.map((cluster) => cluster.close()))
   }

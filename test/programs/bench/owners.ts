@@ -4,6 +4,7 @@ import { LAST_RELEASE, load } from '../../compatibility/builds.ts'
 import { podName } from '../../ordinary.ts'
 import { median } from './figures.ts'
 import { printHeader, printRow } from './topics/table.ts'
+import { warmUpInTurns } from './warm-up.ts'
 
 const ROUNDS = 9
 /** Members times keys in one round. */
@@ -21,22 +22,24 @@ const CASES = {
 }
 
 /** Microseconds per call for each build. */
-function costs(size, options) {
+async function costs(size, options) {
   const members = Array.from({ length: size }, (_, index) => ({
     name: podName(index),
     cores: 1 + (index % 4),
     rack: `rack-${index % 5}`,
   }))
   const keys = Array.from({ length: WORK / size }, (_, index) => `user:${index}`)
+  const turnOf = (ownersOf) => {
+    const before = process.cpuUsage()
+    const owners = keys.map((key) => ownersOf(members, key, options))
+    const { user, system } = process.cpuUsage(before)
+    return { owners, calls: keys.length, cost: (user + system) / keys.length }
+  }
+  await warmUpInTurns(BUILDS.map((ownersOf) => async () => turnOf(ownersOf)))
   const rounds = Array.from({ length: ROUNDS }, () => {
-    const [previous, current] = BUILDS.map((ownersOf) => {
-      const before = process.cpuUsage()
-      const owners = keys.map((key) => ownersOf(members, key, options))
-      const { user, system } = process.cpuUsage(before)
-      return { owners, micros: (user + system) / keys.length }
-    })
+    const [previous, current] = BUILDS.map(turnOf)
     deepStrictEqual(current.owners, previous.owners)
-    return [previous.micros, current.micros]
+    return [previous.cost, current.cost]
   })
   return BUILDS.map((_, build) => median(rounds.map((round) => round[build])))
 }
@@ -44,7 +47,7 @@ function costs(size, options) {
 printHeader('Members', `${LAST_RELEASE}, µs`, 'This build, µs', 'Times as fast')
 for (const [title, options] of Object.entries(CASES)) {
   for (const size of [50, 500]) {
-    const [previous, current] = costs(size, options)
+    const [previous, current] = await costs(size, options)
     printRow(`${size}, ${title}`, previous, current, previous / current)
   }
 }

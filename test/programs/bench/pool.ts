@@ -14,10 +14,10 @@ import { median } from './figures.ts'
 import { poolOf } from './fixed-pool.ts'
 import { judge } from './program.ts'
 import { printHeader, printRow } from './topics/table.ts'
+import { type Turn, warmUpInTurns } from './warm-up.ts'
 
 const MOST_RATIO = 1.15
 const SIZES = [10, 1000]
-const WARM_UP_MS = 400
 /** Many short turns, since the speed of a machine drifts. */
 const PAIRS = 30
 const TURN_MS = 50
@@ -37,7 +37,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   '1 in 100 fails': { failsEvery: 100 },
 }
 
-/** Returns a function that makes calls for so much CPU time, and resolves with the CPU microseconds of one. */
+/** Returns a function that makes calls for one turn of CPU time. Its cost is in microseconds. */
 function meterOf(pool: Pool<string, OrdinaryMetadata>, { hasKeys, failsEvery = Infinity }: Kind) {
   const failure = new Error('status 503')
   const fail = (): Promise<never> => Promise.reject(failure)
@@ -51,14 +51,14 @@ function meterOf(pool: Pool<string, OrdinaryMetadata>, { hasKeys, failsEvery = I
       }
     }
   }
-  return async (forMs: number): Promise<number> => {
+  return async (): Promise<Turn> => {
     const [callsBefore, microsBefore] = [calls, cpuMicros()]
-    while (cpuMicros() - microsBefore < forMs * 1000) {
+    while (cpuMicros() - microsBefore < TURN_MS * 1000) {
       await Promise.all(Array.from({ length: CALLERS }, caller))
       // The pool's timers count too.
       await nextTurn()
     }
-    return (cpuMicros() - microsBefore) / (calls - callsBefore)
+    return { calls: calls - callsBefore, cost: (cpuMicros() - microsBefore) / (calls - callsBefore) }
   }
 }
 
@@ -71,12 +71,12 @@ function cpuMicros(): number {
 async function measure(roots: readonly string[], size: number, kind: Kind): Promise<number[][]> {
   const pools = roots.map((root) => poolOf(root, podNames(size), kind))
   const meters = pools.map((pool) => meterOf(pool, kind))
-  for (const meter of meters) await meter(WARM_UP_MS)
+  await warmUpInTurns(meters)
   const pairs: number[][] = []
   // Neither always goes first.
   for (const order = [0, 1]; pairs.length < PAIRS; order.reverse()) {
     const pair: number[] = []
-    for (const index of order) pair[index] = await meters[index](TURN_MS)
+    for (const index of order) pair[index] = (await meters[index]()).cost
     pairs.push(pair)
   }
   await Promise.all(pools.map((pool) => pool.close()))

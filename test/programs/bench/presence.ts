@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '../../../src/index.ts'
 import { ordinaryOptions, podName } from '../../ordinary.ts'
+import { warmUpInTurns } from './warm-up.ts'
 
 const MEMBERS = 10
 const CHANGES = 200
@@ -54,18 +55,24 @@ async function measure(entries) {
   const { user, system } = process.cpuUsage(cpuBefore)
   const bytes = memory() - memoryBefore
 
-  const latencies = []
-  for (let change = 0; change < CHANGES; change++) {
-    await sleep(10)
+  let changes = 0
+  function timeChange() {
+    const change = changes++
     const { presence: own, self } = clusters[change % MEMBERS]
-    latencies.push(
-      await timed(
-        clusters,
-        () => own.set('x', change),
-        (presence) => presence.of(self.name).get('x') === change,
-      ),
+    return timed(
+      clusters,
+      () => own.set('x', change),
+      (presence) => presence.of(self.name).get('x') === change,
     )
   }
+  const warmUpTurn = async () => {
+    let cost = 0
+    for (let done = 0; done < CHANGES; done++) cost += await timeChange()
+    return { calls: CHANGES, cost }
+  }
+  await warmUpInTurns([warmUpTurn])
+  const latencies = []
+  while (latencies.length < CHANGES) latencies.push(await sleep(10).then(timeChange))
   latencies.sort((a, b) => a - b)
   await Promise.all(clusters.map((cluster) => cluster.close()))
   return {

@@ -1,7 +1,7 @@
 /** A lease among three voters, beside a lock in one Redis server. */
 import type { Cluster, Lease } from '../../../../src/index.ts'
 import type { End } from './ends.ts'
-import { awaited, type Contestant, race, warmUp } from './race.ts'
+import { awaited, type Contestant, race } from './race.ts'
 
 const LEASE_MS = 1000
 
@@ -37,6 +37,5 @@ export async function lease(near: End): Promise<void> {
     await other.set('lock', await other.incr('token'), 'PX', LEASE_MS, 'NX')
   }
   const field = [awaited(passLock, 5, [near.redisMeter()]), await handOvers(near, false), await handOvers(near, true)]
-  await warmUp(field, 50)
-  await race("A lease's hand-over, three voters", 'a Redis lock with a token', field)
+  await race("A lease's hand-over, three voters", 'a Redis lock with a token', field, { leastCalls: 500 })
 }

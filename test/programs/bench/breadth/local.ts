@@ -5,7 +5,7 @@ import { ordinaryMetadata, ordinaryOptions } from '../../../ordinary.ts'
 import { poolOf } from '../fixed-pool.ts'
 import { ROOT } from '../../../repository.ts'
 import type { End } from './ends.ts'
-import { awaited, race, repeated, sink, warmUp } from './race.ts'
+import { awaited, race, repeated, sink } from './race.ts'
 
 const SIZES = [10, 200, 2000]
 
@@ -78,8 +78,7 @@ export async function pool({ inputs, require }: End): Promise<void> {
     const names = inputs.podNames(size)
     const [peers, ring] = [poolOf(ROOT, names, { hasWeights: true }), new (require('hashring'))(names)]
     const plain = [awaited(withTimeout), awaited(() => peers.run(() => 1))]
-    await warmUp(plain, 10_000)
-    await race(`\`pool.run()\`, ${size} peers`, 'a timer and a signal', plain)
+    await race(`\`pool.run()\`, ${size} peers`, 'a timer and a signal', plain, { leastCalls: 10_000 })
     await race(`\`pool.run()\` with \`key\`, ${size} peers`, 'those and hashring', [
       awaited((index) => withTimeout(ring.get(`user:${index}`))),
       awaited((index) => peers.run(() => 1, { key: `user:${index}` })),

@@ -3,6 +3,7 @@
  *
  * --seed N        The seed of the inputs. Default: a random one, which is printed.
  * --only A,B      Only these sections.
+ * --runs N        Runs each section so many times, and prints the medians. Default: 1.
  *
  * A figure is the CPU time of all processes that take part, Redis included. Each section runs in a process of its own,
  * so that none is warmed up by another.
@@ -15,8 +16,8 @@ import { parseArgs } from 'node:util'
 import { launchNode } from '../../../processes/launch.ts'
 import { createCertificate, installPackages, startRedis, versionOf } from '../peers.ts'
 import { positiveInteger } from '../program.ts'
-import { printHeader } from '../topics/table.ts'
 import type { Setup } from './ends.ts'
+import { printResults, printResultsHeader, type Result } from './results.ts'
 import { SECTIONS } from './sections.ts'
 
 const PACKAGES = {
@@ -29,9 +30,13 @@ const PACKAGES = {
   'socket.io-client': '4.8.4',
 }
 /** It only catches a hang. */
-const SECTION_LIMIT_MS = 300_000
+const SECTION_LIMIT_MS = 900_000
 
-const { seed: given, only } = parseArgs({ options: { seed: { type: 'string' }, only: { type: 'string' } } }).values
+const { values } = parseArgs({
+  options: { seed: { type: 'string' }, only: { type: 'string' }, runs: { type: 'string', default: '1' } },
+})
+const { seed: given, only } = values
+const runs = positiveInteger('runs', values.runs)
 const seed = given === undefined ? randomInt(1, 2 ** 30) : positiveInteger('seed', given)
 const sections = only?.split(',') ?? Object.keys(SECTIONS)
 for (const name of sections)
@@ -42,14 +47,25 @@ const folder = installPackages(PACKAGES)
 createCertificate(folder)
 const [redisPort, redisTlsPort] = [await startRedis(folder), await startRedis(folder, { tls: true })]
 const setup: Setup = { seed, folder, redisPort, redisTlsPort }
-printHeader('Call', 'Peer', 'Peer, µs', 'rollcall, µs', 'Ratio', 'Ratio with `thread`')
-for (const name of sections) {
+
+async function runSection(name: string): Promise<Result[]> {
+  const results: Result[] = []
   const child = launchNode(fileURLToPath(new URL('process.js', import.meta.url)), [JSON.stringify(setup), name])
-  setTimeout(() => child.kill(), SECTION_LIMIT_MS)
-  const [status] = await once(child, 'exit')
-  if (status === 0) continue
+  const limit = setTimeout(() => child.kill(), SECTION_LIMIT_MS)
+  child.on('message', (result: Result | null) => result && results.push(result))
+  const [status] = await once(child, 'close')
+  clearTimeout(limit)
+  if (status === 0) return results
   console.log(`The section ${name} failed.`)
   process.exitCode = 1
+  return []
+}
+
+printResultsHeader()
+for (const name of sections) {
+  const results: Result[] = []
+  for (let run = 0; run < runs; run++) results.push(...(await runSection(name)))
+  printResults(results)
 }
 console.log(`\n${Math.round(process.uptime())} s`)
 process.exit()

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Cluster } from '../../../../src/index.ts'
 import { median } from '../figures.ts'
-import { printRow } from '../topics/table.ts'
 import type { End } from './ends.ts'
 import { awaited, type Contestant, race, warmUp } from './race.ts'
+import { report } from './results.ts'
 import { roomsOn } from './rooms.ts'
 
 const PEER = 'a bare `call()`'
@@ -39,9 +39,8 @@ export async function objects(near: End): Promise<void> {
     ['100 B, 32 at a time', together],
   ] as const) {
     const [plain, reading, writing] = calls.map(contestantOf)
-    await warmUp([plain, reading, writing], 1000)
-    await race(`An object's read, ${pace}`, PEER, [plain, reading], 21)
-    await race(`An object's write, ${pace}`, PEER, [plain, writing], 21)
+    await race(`An object's read, ${pace}`, PEER, [plain, reading], { leastCalls: 2000, rounds: 21 })
+    await race(`An object's write, ${pace}`, PEER, [plain, writing], { leastCalls: 2000, rounds: 21 })
   }
 }
 
@@ -59,7 +58,7 @@ export async function objectsListChange(near: End): Promise<void> {
     longest.push(await longestTurnMs(() => loadedOn(cluster) < 0.51 * LOADED))
     await cluster.close()
   }
-  printRow('A list change with 100,000 objects, the longest block', '', '', 1000 * median(longest), '', '')
+  report('A list change with 100,000 objects, the longest block', '', [undefined, 1000 * median(longest)])
 }
 
 function loadedOn(cluster: Cluster): number {

@@ -1,5 +1,6 @@
 /** Bursts of messages to one receiver, beside Redis pub/sub without and with TLS. */
 import type { Cluster } from '../../../../src/index.ts'
+import { callsToWarm, LARGE_WARM_UP } from '../warm-up.ts'
 import type { End } from './ends.ts'
 import { payloadTitle, serialized } from './inputs.ts'
 import { type Contestant, type Meter, race, warmUp } from './race.ts'
@@ -41,6 +42,7 @@ export async function oneWay(near: End): Promise<void> {
 
   for (const [name, sendOf] of Object.entries(CALLS)) {
     await warmUp(fieldOf(sendOf, near.inputs.payload(300, 'objects'), 100), 15_000)
+    await warmUp(fieldOf(sendOf, near.inputs.payload(LARGE_WARM_UP.bytes, 'bytes'), 2), LARGE_WARM_UP.calls)
     for (const [bytes, shape] of [
       [100, 'objects'],
       [1e3, 'objects'],
@@ -49,9 +51,10 @@ export async function oneWay(near: End): Promise<void> {
       [1e6, 'bytes'],
     ] as const) {
       const field = fieldOf(sendOf, near.inputs.payload(bytes, shape), Math.min(200, Math.ceil(2e5 / bytes)))
-      await race(`\`${name}()\`, ${payloadTitle(bytes, shape)}`, PEERS, field)
+      await race(`\`${name}()\`, ${payloadTitle(bytes, shape)}`, PEERS, field, { leastCalls: callsToWarm(bytes) })
     }
   }
   const broadcast = (cluster: Cluster) => (data: unknown) => cluster.broadcast(data)
-  await race('`broadcast()`, 100 B', PEERS, fieldOf(broadcast, near.inputs.payload(100, 'objects'), 50))
+  const broadcasts = fieldOf(broadcast, near.inputs.payload(100, 'objects'), 50)
+  await race('`broadcast()`, 100 B', PEERS, broadcasts, { leastCalls: callsToWarm(100) })
 }

@@ -1,6 +1,6 @@
 /** Presence, beside a Redis hash for each room. */
 import type { End } from './ends.ts'
-import { awaited, type Contestant, race, repeated, warmUp } from './race.ts'
+import { awaited, type Contestant, measure, race, repeated, warmUp } from './race.ts'
 
 const ROOMS = 1000
 
@@ -34,13 +34,14 @@ export async function presence(near: End): Promise<void> {
   }
 
   await warmUp(writers(1000), 30_000)
-  for (const [count, rounds] of [
-    [1000, 7],
-    [100_000, 1],
-  ] as const) {
+  for (const count of [1000, 100_000]) {
     const size = `${count.toLocaleString('en')} entries`
     const { presence: entries } = clusters[0]!
-    await race(`\`presence.set()\` with replication, ${size}`, 'Redis `HSET`', writers(count), rounds)
+    const title = `\`presence.set()\` with replication, ${size}`
+    // The one fill of the larger map follows the smaller row, which has warmed the same code up.
+    await (count === 1000
+      ? race(title, 'Redis `HSET`', writers(count))
+      : measure(title, 'Redis `HSET`', writers(count), 1))
     await race(`\`presence.get()\`, ${size}`, 'Redis `HGET`', [
       awaited(
         async (index) => JSON.parse(await redis.hget(users[index % count]!.room, users[index % count]!.key)),

@@ -9,5 +9,6 @@ if (section === undefined) {
   process.on('message', async ([name, ...args]) => process.send?.({ result: await end[name](...args) }))
 } else {
   await SECTIONS[section](end)
-  process.exit()
+  // The callback follows the results that were sent before.
+  process.send?.(null, () => process.exit())
 }

@@ -1,9 +1,10 @@
 /** Measures the CPU time of contestants that take turns, since the speed of a machine drifts. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { median } from '../figures.ts'
-import { printRow } from '../topics/table.ts'
+import { type Turn, warmUpInTurns } from '../warm-up.ts'
+import { report } from './results.ts'
 
-const ROUNDS = 7
+const ROUNDS = 9
 const TURN_MS = 25
 
 /** The CPU time of a process so far, in microseconds. */
@@ -47,15 +48,15 @@ export function awaited(call: (index: number) => unknown, times = 20, others: re
   }
 }
 
-/** Microseconds per call, in a turn of at least one step. */
-export async function turn({ step, others = [] }: Contestant, ms = TURN_MS): Promise<number> {
+/** At least one step. The cost is in microseconds. */
+export async function turn({ step, others = [] }: Contestant, ms = TURN_MS): Promise<Turn> {
   const othersBefore = await total(others)
   const [before, endAt] = [ownCpu(), performance.now() + ms]
   let count = 0
   do count += await step()
   while (performance.now() < endAt)
   const own = ownCpu() - before
-  return (own + (await total(others)) - othersBefore) / count
+  return { calls: count, cost: (own + (await total(others)) - othersBefore) / count }
 }
 
 async function total(meters: readonly Meter[]): Promise<number> {
@@ -64,40 +65,35 @@ async function total(meters: readonly Meter[]): Promise<number> {
   return sum
 }
 
-export async function warmUp(contestants: readonly Contestant[], count: number): Promise<void> {
-  for (const { step } of contestants) for (let done = 0; done < count;) done += await step()
+/** Until the cost of each contestant has stopped falling, and it has made at least so many calls. */
+export function warmUp(field: readonly Contestant[], leastCalls = 0): Promise<void> {
+  return warmUpInTurns(
+    field.map((contestant) => () => turn(contestant)),
+    leastCalls,
+  )
 }
 
-/** Prints a row for each peer, with the median turns. The field has the peers first, in the order of {@link printResult}. */
+/** Warms the field up, with at least `leastCalls` each, and then measures it. */
 export async function race(
   call: string,
   peer: string | readonly string[],
   field: readonly Contestant[],
-  rounds = ROUNDS,
+  { leastCalls = 0, rounds = ROUNDS } = {},
+): Promise<void> {
+  await warmUp(field, leastCalls)
+  await measure(call, peer, field, rounds)
+}
+
+/** Reports a row for each peer, with the median turns. The field has the peers first, then rollcall inline, and then with `thread`. */
+export async function measure(
+  call: string,
+  peer: string | readonly string[],
+  field: readonly Contestant[],
+  rounds: number,
 ): Promise<void> {
   const turns = field.map((): number[] => [])
   for (let round = 0; round < rounds; round++)
-    for (const [index, contestant] of field.entries()) turns[index]?.push(await turn(contestant))
+    for (const [index, contestant] of field.entries()) turns[index]?.push((await turn(contestant)).cost)
   const [peers, times] = [[peer].flat(), turns.map(median)]
-  for (const [index, name] of peers.entries()) printResult(call, name, [times[index]!, ...times.slice(peers.length)])
-}
-
-/** The times are those of the peer, of rollcall inline, and of rollcall with `thread` if that takes part in the call. */
-export function printResult(
-  call: string,
-  peer: string,
-  [theirs = NaN, inline = NaN, threaded]: readonly number[],
-): void {
-  printRow(
-    call,
-    peer,
-    theirs,
-    inline,
-    ratioText(inline / theirs),
-    threaded === undefined ? '' : ratioText(threaded / theirs),
-  )
-}
-
-function ratioText(ratio: number): string {
-  return ratio.toLocaleString('en', { maximumSignificantDigits: 2 })
+  for (const [index, name] of peers.entries()) report(call, name, [times[index], ...times.slice(peers.length)])
 }

@@ -2,9 +2,11 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Cluster } from '../../../../src/index.ts'
+import { callsToWarm, LARGE_WARM_UP } from '../warm-up.ts'
 import { type End, type FarEnd, HOST } from './ends.ts'
 import { payloadTitle, serialized } from './inputs.ts'
-import { awaited, type Contestant, printResult, race, turn, warmUp } from './race.ts'
+import { awaited, type Contestant, race, turn, warmUp } from './race.ts'
+import { report } from './results.ts'
 
 type Call = (data: unknown) => Promise<unknown>
 
@@ -66,9 +68,9 @@ export async function firstRequests(near: End): Promise<void> {
   const times: number[] = []
   for (const call of [await httpCall(far), methodCall(await near.joinFarEnds([far]))]) {
     const contestant = awaited(() => call(data), FIRST_CALLS, [far.cpu])
-    times.push(await turn(contestant, 0))
+    times.push((await turn(contestant, 0)).cost)
   }
-  printResult('`call()`, 100 B, the first 2,000', PEER, times)
+  report('`call()`, 100 B, the first 2,000', PEER, times)
 }
 
 export async function requestsInOneProcess(near: End): Promise<void> {
@@ -78,8 +80,7 @@ export async function requestsInOneProcess(near: End): Promise<void> {
   await warmUpCalls([plain, plain, calls.call, calls.ask], data)
   for (const [name, call] of Object.entries(calls)) {
     const field = [plain, call].map((each) => awaited(() => each(data)))
-    await warmUp(field, 2000)
-    await race(`\`${name}()\`, 100 B, in one process`, PEER, field, 21)
+    await race(`\`${name}()\`, 100 B, in one process`, PEER, field, { leastCalls: 2000, rounds: 21 })
   }
 }
 
@@ -88,6 +89,8 @@ export async function requests(near: End): Promise<void> {
   const clusters = [await near.joinFarEnds([far]), await near.joinFarEnds([far], { thread: true })]
   const calls = [await httpCall(far), await httpCall(far, near.pem('cert')), ...clusters.map(methodCall)]
   await warmUpCalls(calls, near.inputs.payload(100, 'objects'))
+  const inTurn = (data: unknown, times: number) => calls.map((call) => awaited(() => call(data), times, [far.cpu]))
+  await warmUp(inTurn(near.inputs.payload(LARGE_WARM_UP.bytes, 'bytes'), 1), LARGE_WARM_UP.calls)
   for (const [bytes, shape] of [
     [100, 'objects'],
     [1e4, 'objects'],
@@ -96,10 +99,8 @@ export async function requests(near: End): Promise<void> {
     [1e5, 'bytes'],
     [1e6, 'bytes'],
   ] as const) {
-    const data = near.inputs.payload(bytes, shape)
-    const field = calls.map((call) => awaited(() => call(data), Math.ceil(2000 / bytes), [far.cpu]))
-    await warmUp(field, Math.min(1000, 3e6 / bytes))
-    await race(`\`call()\`, ${payloadTitle(bytes, shape)}`, PEERS, field)
+    const field = inTurn(near.inputs.payload(bytes, shape), Math.ceil(2000 / bytes))
+    await race(`\`call()\`, ${payloadTitle(bytes, shape)}`, PEERS, field, { leastCalls: callsToWarm(bytes) })
   }
   for (const [bytes, shape, inARow] of [
     [100, 'objects', 10],
@@ -108,7 +109,8 @@ export async function requests(near: End): Promise<void> {
   ] as const) {
     const data = near.inputs.payload(bytes, shape)
     const field = calls.map((call) => concurrent(() => call(data), inARow, far))
-    await warmUp(field, 300 * inARow)
-    await race(`\`call()\`, ${payloadTitle(bytes, shape)}, ${AT_ONCE} at once`, PEERS, field)
+    await race(`\`call()\`, ${payloadTitle(bytes, shape)}, ${AT_ONCE} at once`, PEERS, field, {
+      leastCalls: bytes === 100 ? WARM_AFTER_CALLS : callsToWarm(bytes),
+    })
   }
 }

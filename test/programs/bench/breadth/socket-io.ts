@@ -1,5 +1,6 @@
 /** The Socket.IO adapter, beside the adapter for Redis. The CPU time of the clients is left out. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { callsToWarm, LARGE_WARM_UP } from '../warm-up.ts'
 import type { End, FarEnd } from './ends.ts'
 import { payloadTitle } from './inputs.ts'
 import { awaited, type Contestant, type Meter, race, warmUp } from './race.ts'
@@ -53,6 +54,7 @@ export async function socketIo(near: End): Promise<void> {
       others,
     }))
   await warmUp(fieldOf(near.inputs.payload(300, 'objects'), 100), 20_000)
+  await warmUp(fieldOf(near.inputs.payload(LARGE_WARM_UP.bytes, 'text'), 2), LARGE_WARM_UP.calls)
   for (const [bytes, shape] of [
     [100, 'objects'],
     [1e3, 'objects'],
@@ -61,7 +63,7 @@ export async function socketIo(near: End): Promise<void> {
     [1e5, 'text'],
   ] as const) {
     const field = fieldOf(near.inputs.payload(bytes, shape), Math.min(100, Math.ceil(2e5 / bytes)))
-    await race(`\`io.emit()\`, ${payloadTitle(bytes, shape)}`, PEER, field)
+    await race(`\`io.emit()\`, ${payloadTitle(bytes, shape)}`, PEER, field, { leastCalls: callsToWarm(bytes) })
   }
 }
 
@@ -83,9 +85,10 @@ export async function socketIoClients(near: End): Promise<void> {
   await warmUp(fieldOf(near.inputs.payload(300, 'objects'), 100), 6000)
   for (const bytes of [100, 1e4]) {
     const field = fieldOf(near.inputs.payload(bytes, 'objects'), Math.min(100, 2e5 / bytes))
-    await race(`\`io.emit()\`, ${payloadTitle(bytes, 'objects')}, three servers with clients`, PEER, field)
+    await race(`\`io.emit()\`, ${payloadTitle(bytes, 'objects')}, three servers with clients`, PEER, field, {
+      leastCalls: callsToWarm(bytes),
+    })
   }
   const fetches = servers.map(({ io, others }) => awaited(() => io.fetchSockets(), 2, others))
-  await warmUp(fetches, 100)
-  await race(`\`fetchSockets()\`, three servers with ${3 * ROOMS} clients`, PEER, fetches)
+  await race(`\`fetchSockets()\`, three servers with ${3 * ROOMS} clients`, PEER, fetches, { leastCalls: 500 })
 }

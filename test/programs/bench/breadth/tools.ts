@@ -9,7 +9,8 @@ import { launch } from '../../../processes/launch.ts'
 import { ROOT } from '../../../repository.ts'
 import { median } from '../figures.ts'
 import type { End } from './ends.ts'
-import { printResult, race, repeated } from './race.ts'
+import { race, repeated } from './race.ts'
+import { report } from './results.ts'
 
 const REPORT_CPU =
   'data:text/javascript,process.on("exit",()=>{const u=process.cpuUsage();process.stderr.write(`cpu=${u.user+u.system}`)})'
@@ -36,7 +37,7 @@ export async function commands(near: End): Promise<void> {
     }
     for (const words of [['members'], ['check'], ['why', names[1] as string]]) {
       const cpu = await cpuOfNode(join(ROOT, 'dist/src/cli/main.js'), ...words, seeds[0] as string)
-      printResult(`\`rollcall ${words[0]}\`, ${size} members`, 'a bare Node process', [bare, cpu])
+      report(`\`rollcall ${words[0]}\`, ${size} members`, 'a bare Node process', [bare, cpu])
     }
   }
 }

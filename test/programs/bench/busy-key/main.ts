@@ -16,9 +16,11 @@ import { median } from '../figures.ts'
 import { installPackages } from '../peers.ts'
 import { judge, positiveInteger } from '../program.ts'
 import { printHeader, printRow } from '../topics/table.ts'
+import { warmUpInTurns } from '../warm-up.ts'
 import { type Contestant, objectsOf, oneUpdate, SCHEMA } from './contestants.ts'
 
 const TURN_MS = 1000
+const WARM_UP_TURN_MS = 250
 const LEAST_RATIO = 2
 
 interface Row {
@@ -56,13 +58,13 @@ const { values: flags } = parseArgs({
 const [CALLERS, ROUNDS] = [positiveInteger('callers', flags.callers), positiveInteger('rounds', flags.rounds)]
 
 /** Calls per second in one turn. Throws unless the database has exactly the bids that were accepted. */
-async function rateOf(contestant: Contestant, { call, callers = CALLERS }: Row, pool): Promise<number> {
+async function rateOf(contestant: Contestant, { call, callers = CALLERS }: Row, pool, ms = TURN_MS): Promise<number> {
   const stored = async () => (await pool.query('SELECT * FROM lots WHERE id = $1', [contestant.name])).rows[0]
   let { price, accepted } = await stored()
   let calls = 0
   const startMs = performance.now()
   async function caller(): Promise<void> {
-    for (; performance.now() < startMs + TURN_MS; calls++) if ((await call(contestant, ++price)) === true) accepted++
+    for (; performance.now() < startMs + ms; calls++) if ((await call(contestant, ++price)) === true) accepted++
   }
   await Promise.all(Array.from({ length: callers }, caller))
   const rate = (1000 * calls) / (performance.now() - startMs)
@@ -70,8 +72,14 @@ async function rateOf(contestant: Contestant, { call, callers = CALLERS }: Row, 
   return rate
 }
 
-/** The rates of each contestant, by round. Every other round has the opposite order. */
+/** The rates of each contestant after a warm-up, by round. Every other round has the opposite order. */
 async function race(contestants: readonly Contestant[], row: Row, pool): Promise<number[][]> {
+  await warmUpInTurns(
+    contestants.map((contestant) => async () => {
+      const rate = await rateOf(contestant, row, pool, WARM_UP_TURN_MS)
+      return { calls: (rate * WARM_UP_TURN_MS) / 1000, cost: 1 / rate }
+    }),
+  )
   const rates = new Map(contestants.map((contestant) => [contestant, [] as number[]]))
   for (let round = 0; round < ROUNDS; round++) {
     for (const contestant of round % 2 === 0 ? contestants : contestants.toReversed())
@@ -90,7 +98,6 @@ async function compare(address: string): Promise<void> {
   if (flags.previous) contestants.push(stack.use(await objectsOf(LAST_RELEASE, `Object, ${LAST_RELEASE}`, pool)))
   for (const contestant of contestants) {
     await pool.query('INSERT INTO lots (id) VALUES ($1)', [contestant.name])
-    await rateOf(contestant, ROWS[3]!, pool) // a warm-up
   }
 
   printHeader('Calls per second', ...contestants.map(({ name }) => name), 'Ratio')

@@ -2,7 +2,7 @@
  * Topics and requests beside Redis, NATS and bare datagrams. src/docs/internals/benchmarks.md has the method.
  *
  *     node dist/test/programs/bench/topics/main.js [--quick] [--vs FOLDER | --previous | --thread]
- *       [--path 1500|machine] [--warm-up SECONDS] [--rounds 5]
+ *       [--path 1500|machine] [--rounds 5]
  *
  * `--vs` compares with the build in another checkout instead, `--previous` with the latest release, and `--thread` the
  * protocol thread with inline. `--quick` is for tuning: only rollcall's throughput, in short rounds.
@@ -12,6 +12,7 @@ import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { LAST_RELEASE, rootOf } from '../../../compatibility/builds.ts'
 import { median } from '../figures.ts'
+import { warmUpInTurns } from '../warm-up.ts'
 import { idleLatency, type Measure, requestLatency, throughput } from './measures.ts'
 import { besideBrokers, builds, PATHS, type System } from './systems.ts'
 import { numberText, printHeader, printRow } from './table.ts'
@@ -24,17 +25,13 @@ const { values } = parseArgs({
     previous: { type: 'boolean', default: false },
     thread: { type: 'boolean', default: false },
     path: { type: 'string' },
-    /** For each system's throughput. Rates keep rising for about 11 s. */
-    'warm-up': { type: 'string' },
     rounds: { type: 'string', default: '5' },
   },
 })
 const rounds = Number(values.rounds)
 const roundMs = values.quick ? 400 : 1000
-const warmUpMs = 1000 * Number(values['warm-up'] ?? (values.quick ? 3 : 12))
 const paths = PATHS.filter(({ name }) => name === (values.path ?? name))
 if (!(Number.isInteger(rounds) && rounds > 0)) throw new Error('--rounds must be a positive integer')
-if (!(warmUpMs >= 0 && warmUpMs < Infinity)) throw new Error('--warm-up must be a number of seconds')
 if (paths.length === 0) throw new Error(`--path must be one of ${PATHS.map(({ name }) => name).join(', ')}`)
 if ([values.vs, values.previous, values.thread].filter(Boolean).length > 1) {
   throw new Error('Give only one of --vs, --previous and --thread')
@@ -53,23 +50,24 @@ interface Row {
   readonly trio: Trio
 }
 
-interface Timing {
-  readonly warmUpMs: number
-  readonly roundMs: number
-}
-
 /** Prints the median of each column's samples, and in brackets its ratio to the baseline's. */
-async function printTable(rows: readonly Row[], measures: readonly Measure[], timing: Timing): Promise<void> {
-  // In rounds too, so that no broker builds up a long backlog.
-  for (let ms = 0; ms < timing.warmUpMs; ms += measures.length * timing.roundMs) {
-    for (const { trio } of rows) for (const measure of measures) await measure(trio, timing.roundMs)
+async function printTable(rows: readonly Row[], measures: readonly Measure[], ms: number): Promise<void> {
+  for (const { run, leastCalls } of measures) {
+    await warmUpInTurns(
+      rows.map(
+        ({ trio }) =>
+          () =>
+            run(trio, ms / 4),
+      ),
+      leastCalls,
+    )
   }
   const columns = new Map<string, Map<System, readonly number[]>>()
   for (const measure of measures) {
     for (let round = 0; round < rounds; round++) {
       // The systems take turns, back and forth, so that a change in the machine's speed affects all alike.
       for (const { system, trio } of round % 2 === 0 ? rows : rows.toReversed()) {
-        for (const [title, samples] of Object.entries(await measure(trio, timing.roundMs))) {
+        for (const [title, samples] of Object.entries((await measure.run(trio, ms)).samples)) {
           const column = columns.get(title) ?? new Map<System, readonly number[]>()
           columns.set(title, column.set(system, [...(column.get(system) ?? []), ...samples]))
         }
@@ -96,12 +94,12 @@ for (const system of await chooseSystems()) {
 }
 
 console.log(`Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]?.model}`)
-await printTable(rows, [throughput(100), throughput(5000)], { warmUpMs, roundMs })
+await printTable(rows, [throughput(100), throughput(5000)], roundMs)
 if (!values.quick) {
   const withRequests = rows.filter(({ system }) => system.options.kind !== 'datagrams')
   for (const { trio } of withRequests) await trio.subscribers[0].call('echo')
   const measures = [requestLatency(100), requestLatency(5000), requestLatency(100_000), idleLatency]
-  await printTable(withRequests, measures, { warmUpMs: warmUpMs / 2, roundMs: roundMs / 2 })
+  await printTable(withRequests, measures, roundMs / 2)
 }
 await Promise.all(rows.map(({ trio }) => trio.stop()))
 process.exit() // ends the brokers
