@@ -5,6 +5,7 @@
 import type { Mistake, Pattern } from './pattern.ts'
 import * as caches from './rows/caches.ts'
 import * as calls from './rows/calls.ts'
+import * as connections from './rows/connections.ts'
 import * as keys from './rows/keys.ts'
 import * as leases from './rows/leases.ts'
 import * as membership from './rows/membership.ts'
@@ -44,6 +45,9 @@ export const TABLE: Readonly<Record<string, Pattern>> = {
   'Calling all members': methods.callAll,
   'Deadlines and retries of objects': auctions,
   'An uptime checker': uptime,
+  'A connection for each key': connections.feeds,
+  'A task that fails halfway': connections.halfway,
+  'Draining tasks': connections.drain,
 }
 
 export const scenarioOf = ({ members = 3 }: Pattern, { seed = 1, steps }: Mistake) => ({ seed, members, steps })

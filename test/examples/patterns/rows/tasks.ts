@@ -19,7 +19,7 @@ process.on('uncaughtExceptionMonitor', onCrash)`
 
 export const uptime: Pattern = {
   goal: 'each target is checked on time and with a true result, and by two hosts at once only after a fault',
-  code: replaced(shown('src/docs/tasks.md', 'createTasks('), /^import .* from '(pg|rollcall\/tasks)'\n/gm, ''),
+  code: replaced(shown('src/docs/tasks.md', "'uptime'"), /^import .* from '(pg|rollcall\/tasks)'\n/gm, ''),
   program: (host, code, save) => ({
     entry: save(`${PRELUDE}\n${code}`),
     env: { NAME: nameOf(host), ROLLCALL_SEEDS: 'm0,m1,m2', ROLLCALL_KEY: ORDINARY_KEY },
