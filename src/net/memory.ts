@@ -37,6 +37,9 @@ export function followCollections(): Collections {
   const limits = memoryLimits()
   const profiler = new GCProfiler()
   return {
+    areRare: IS_BUN,
+    // Bun's heap includes its Buffers and strings.
+    current: () => useOf(limits, IS_BUN ? { ...currentUsage(), external: 0 } : currentUsage()),
     take() {
       // Undefined unless it was started.
       const major = profiler.stop()?.statistics.findLast(({ gcType }) => gcType === 'MarkSweepCompact')

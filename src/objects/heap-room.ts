@@ -3,15 +3,22 @@
  *
  * Only a major collection tells whether it is, since the heap is otherwise mostly garbage. Nothing tells how much of it the objects
  * take. So each collection that leaves it full unloads a share of them, and the next one shows whether that was enough.
+ *
+ * Loads can reach the limit before that collection. So while the heap is full, even of garbage, each further object replaces one.
+ * That never lowers their number, so objects that fit are all loaded in the end.
  */
 import { types } from 'node:util'
 import type { CollectedHeap, Collections } from '../surroundings.ts'
-import type { Copy, Size } from './copy.ts'
+import type { Copy, Loaded, Size } from './copy.ts'
 import { isComplete, isWhole, outline } from './outline.ts'
 
 /** The heap is full above this share of its limit. A small one is full sooner, because it needs its headroom. */
 const FULL = 3 / 4
 const SOONEST_FULL = 1 / 2
+/** Replacements keep a heap from getting full. So one above this share is short of room, if they were needed. */
+const NEARLY_FULL = 11 / 16
+/** Where collections are rare, a further object replaces one above this share, since the replaced ones can make it four times as much. */
+const RARELY_COLLECTED_FULL = 1 / 4
 /** The share of the objects that is unloaded when the heap is just full. It rises to all of them at the limit. */
 const LEAST_SHARE = 1 / 2
 /** Objects that together would stay below this share of the limit are not what fills the heap, and stay. */
@@ -25,13 +32,18 @@ const SLICE_MS = 4
 const LEAST_PER_SLICE = 16
 const VALUE_BYTES = 8
 
-/** The answer to one collection. */
+/** The answer to one collection, or to one load. */
 interface Plan {
-  readonly heap: CollectedHeap
+  /** Undefined for a load. */
+  readonly heap: CollectedHeap | undefined
   readonly smallBytes: number
   readonly isCritical: boolean
   /** How many objects are still to be unloaded. */
   left: number
+}
+
+export function isNearlyFull({ usedBytes, limitBytes }: CollectedHeap): boolean {
+  return usedBytes > NEARLY_FULL * limitBytes
 }
 
 export class HeapRoom {
@@ -40,23 +52,32 @@ export class HeapRoom {
   #plan: Plan | undefined
   /** The lowest share of the limit since the heap has become full, or was last critical. */
   #lowest = Infinity
+  /** Where collections are rare: the latest reading, its share for each object, and an estimate of what was loaded since. */
+  #lag = { usedBytes: -1, meanBytes: 0, unseenBytes: 0 }
 
   constructor(collections: Collections, now: () => number) {
     this.#collections = collections
     this.#now = now
   }
 
+  /** The latest major collection since the previous call. Pass it to {@link excess}. */
+  takeCollection(): CollectedHeap | undefined {
+    return this.#collections.take()
+  }
+
   /**
-   * The objects to unload now, each with the collection that has caused it. `idle` begins with the least recently used, and
-   * `count` includes the busy ones.
+   * The objects to unload now, each with the collection that has caused it, if one has. `idle` begins with the least recently
+   * used, and `count` includes the busy ones and `added`.
    */
   *excess<Item extends { readonly copy: Pick<Copy<object>, 'loaded'> }>(
     idle: Iterable<Item>,
     count: number,
-  ): Generator<readonly [Item, CollectedHeap]> {
-    const heap = this.#collections.take()
+    heap: CollectedHeap | undefined,
+    added: Loaded<object> | undefined,
+  ): Generator<readonly [Item, CollectedHeap | undefined]> {
     // A plan is carried out whole, or the heap would stay just below full, where V8 collects most often.
-    if (heap !== undefined) this.#plan ??= this.#planFor(heap, count)
+    if (heap !== undefined && this.#plan?.heap === undefined) this.#plan = this.#planFor(heap, count)
+    if (added !== undefined) this.#plan ??= this.#planToReplace(added, count)
     const plan = this.#plan
     if (plan === undefined) return
     const until = this.#now() + SLICE_MS
@@ -65,8 +86,7 @@ export class HeapRoom {
       const { loaded } = item.copy
       if (loaded === undefined) continue
       const isMeasured = loaded.size !== undefined
-      const { bytes, mayHideMore } = (loaded.size ??= sizeOf(loaded.state))
-      const stays = bytes <= plan.smallBytes && !(mayHideMore && plan.isCritical)
+      const stays = isSmall(loaded, plan)
       if (!stays) yield [item, plan.heap]
       if (!stays && --plan.left === 0) break
       if ((!stays || !isMeasured) && ++steps >= LEAST_PER_SLICE && this.#now() >= until) return
@@ -78,6 +98,31 @@ export class HeapRoom {
   pause(): void {
     this.#collections.pause()
     this.#plan = undefined
+  }
+
+  /** Undefined if the new object may stay beside all others. */
+  #planToReplace(added: Loaded<object>, count: number): Plan | undefined {
+    const { usedBytes, limitBytes } = this.#collections.current()
+    const hasRoom = this.#collections.areRare
+      ? this.#reserve(added, count, usedBytes, RARELY_COLLECTED_FULL * limitBytes)
+      : usedBytes <= FULL * limitBytes
+    if (hasRoom) return undefined
+    const isCritical = usedBytes >= CRITICAL * limitBytes
+    const plan = { heap: undefined, smallBytes: (SMALL * limitBytes) / count, isCritical, left: 1 }
+    return isSmall(added, plan) ? undefined : plan
+  }
+
+  /**
+   * Whether the object fits below `fullBytes`, beside those that a lagging reading does not show yet. A measured size may be far too
+   * low, or unknown. So each takes at least an equal share of the reading.
+   */
+  #reserve(added: Loaded<object>, count: number, usedBytes: number, fullBytes: number): boolean {
+    if (usedBytes !== this.#lag.usedBytes) this.#lag = { usedBytes, meanBytes: usedBytes / count, unseenBytes: 0 }
+    const { bytes } = (added.size ??= sizeOf(added.state))
+    const unseenBytes = this.#lag.unseenBytes + Math.max(this.#lag.meanBytes, bytes === Infinity ? 0 : bytes)
+    if (usedBytes + unseenBytes > fullBytes) return false
+    this.#lag.unseenBytes = unseenBytes
+    return true
   }
 
   /** Undefined if the heap has room. */
@@ -94,6 +139,11 @@ export class HeapRoom {
     const share = LEAST_SHARE + ((1 - LEAST_SHARE) * (used - full)) / (1 - full)
     return { heap, smallBytes: (SMALL * limitBytes) / count, isCritical, left: Math.ceil(count * share) }
   }
+}
+
+function isSmall(loaded: Loaded<object>, plan: Plan): boolean {
+  const { bytes, mayHideMore } = (loaded.size ??= sizeOf(loaded.state))
+  return bytes <= plan.smallBytes && !(mayHideMore && plan.isCritical)
 }
 
 function sizeOf(state: object): Size {

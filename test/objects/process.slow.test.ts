@@ -50,6 +50,12 @@ it.each([
   expect(await inSmallHeap(load, 'for (let key = 0; key < 400; key++) await read(`k${key}`)')).toBe('400\n')
 })
 
+it('Large objects that load side by side do not fill the heap', async () => {
+  const program = `let next = 0
+    await Promise.all(Array.from({ length: 10 }, async () => { while (next < 300) await read('k' + next++) }))`
+  expect(await inSmallHeap('Array(131_072).fill(0.5)', program)).toBe('300\n')
+})
+
 it('Small objects stay when the service’s own data fills the heap', async () => {
   const program = `for (let count = 0; count < 2000; count++) {
     if (count === 200) globalThis.own = Array.from({ length: 40 }, () => Array(131_072).fill(0.5))

@@ -60,15 +60,26 @@ async function startRemote(start, hangs, more = {}) {
 }
 
 /** A heap of 1 MB, in which each loaded key takes `bytesOf(key)`. As in V8, a collection is due when half of the free part has filled. */
-async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
+async function startHeap(start, bytesOf, stateOf = (text) => [text], { areRare = false, ...options } = {}) {
   const limitBytes = 1_000_000
-  const heap = { own: 100_000, garbage: 0, open: new Set(), peak: 0, left: 0, headroom: 0, isFollowed: false }
+  const heap = {
+    own: 100_000,
+    garbage: 0,
+    open: new Set(),
+    peak: 0,
+    left: 0,
+    headroom: 0,
+    isFollowed: false,
+    isLate: false,
+  }
   const used = () => heap.own + heap.garbage + [...heap.open].reduce((sum, key) => sum + bytesOf(key), 0)
   function settings(_table, _name, cluster) {
     cluster.objectsSupport.surroundings.collections = () => ({
+      areRare,
+      current: () => ({ usedBytes: areRare ? heap.left : used(), limitBytes }),
       take() {
         heap.isFollowed = true
-        if (2 * used() < heap.left + limitBytes) return undefined
+        if (heap.isLate || 2 * used() < heap.left + limitBytes) return undefined
         heap.garbage = 0
         heap.left = used()
         return { usedBytes: heap.left, limitBytes, headroomBytes: heap.headroom }
@@ -76,6 +87,7 @@ async function startHeap(start, bytesOf, stateOf = (text) => [text]) {
       pause: () => (heap.isFollowed = false),
     })
     return {
+      ...options,
       async load(key) {
         heap.open.add(key)
         heap.peak = Math.max(heap.peak, used())
@@ -165,6 +177,79 @@ export const RECOVERY = {
       ...range(heap.open.size - 1).map((index) => `k${201 - heap.open.size + index}`),
     ])
     expect(heap.open.size).toBeGreaterThan(5)
+  },
+
+  async 'each further object replaces one until a late collection'(start) {
+    const { heap, read, warnings } = await startHeap(start, () => 20_000)
+    heap.isLate = true
+    await read(range(100).flatMap((index) => ['hot', `k${index}`]))
+    // Beside the service's own data, 32 fill three quarters.
+    expect([...heap.open]).toEqual(['hot', ...range(31).map((index) => `k${69 + index}`)])
+    expect(warnings).toEqual([])
+  },
+
+  async 'replacements for garbage cause no warning'(start) {
+    const { sim, heap, read, warnings } = await startHeap(start, () => 30_000)
+    await read(['a', 'b'])
+    Object.assign(heap, { garbage: 700_000, isLate: true })
+    await read(['c', 'd'])
+    heap.isLate = false
+    await sim.run(1500)
+    heap.own = 680_000
+    await sim.run(1500)
+    expect([[...heap.open], heap.left, warnings]).toEqual([['c', 'd'], 740_000, []])
+  },
+
+  async 'garbage never lowers the number of objects'(start) {
+    const { heap, read, loads } = await startHeap(start, () => 20_000, undefined, { maxLoaded: 10 })
+    const keys = range(10).map((index) => `k${index}`)
+    const counts = []
+    for (const loaded of [keys.slice(0, 5), keys]) {
+      Object.assign(heap, { garbage: 0, isLate: true })
+      await read(loaded)
+      heap.garbage = 700_000
+      await read(keys.map((key) => `other ${key}`))
+      counts.push(heap.open.size)
+    }
+    expect(counts).toEqual([5, 10])
+    heap.garbage = 0
+    await read(keys)
+    const before = loads()
+    await read(keys)
+    expect(loads()).toBe(before)
+  },
+
+  async 'small objects replace none'(start) {
+    const { heap, read } = await startHeap(start, (key) => (key === 'large' ? 100_000 : 100))
+    heap.isLate = true
+    await read(['large'])
+    heap.garbage = 700_000
+    await read(range(50).map((index) => `k${index}`))
+    expect(heap.open.size).toBe(51)
+  },
+
+  async 'objects that a lagging reading misses fill only a quarter of the heap'(start) {
+    // Each is measured at half its size.
+    const { heap, read } = await startHeap(
+      start,
+      () => 10_000,
+      (text) => [text.slice(5000)],
+      { areRare: true },
+    )
+    Object.assign(heap, { own: 0, isLate: true })
+    await read(range(15).map((index) => `k${index}`))
+    heap.left = 150_000
+    await read(range(100).map((index) => `other ${index}`))
+    expect(heap.open.size).toBe(25)
+  },
+
+  async 'a lagging reading hides no large objects behind small ones'(start) {
+    const { heap, read } = await startHeap(start, (key) => (key[0] === 'k' ? 10 : 20_000), undefined, { areRare: true })
+    Object.assign(heap, { own: 0, isLate: true })
+    await read(range(100).map((index) => `k${index}`))
+    heap.left = 1000
+    await read(range(50).map((index) => `large ${index}`))
+    expect(heap.open.size).toBe(100 + 12)
   },
 
   async 'objects with private fields make room'(start) {
