@@ -14,6 +14,14 @@ const LATE_MS = 2 * CHECK_MS + FETCH_MS + 500
 /** For the extra copies to stop after a heal. */
 const SETTLE_MS = 2000
 
+/** Few moves meet a check in flight, so the hosts restart in turn, at each phase of a check's period. */
+const RESTARTS = inOrder(
+  ...Array.from({ length: 6 }, (_, turn) => {
+    const [atMs, host] = [8000 + 5800 * turn, `m${turn % 3}`]
+    return [...stop(atMs, host), ...restart(atMs + 2500, host)]
+  }),
+)
+
 const PRELUDE = `const { pg, fetch, createTasks, onCrash } = uptimeStandIns()
 process.on('uncaughtExceptionMonitor', onCrash)`
 
@@ -82,7 +90,7 @@ export const uptime: Pattern = {
   mistakes: {
     'takes an aborted check for an outage': {
       edit: [/signal\.throwIfAborted\(\).*/, ''],
-      steps: inOrder(stop(8000, 'm1'), restart(11_000, 'm1'), stop(14_000, 'm2'), add(17_000, 'm3')),
+      steps: RESTARTS,
       finds: /gets a wrong result/,
     },
     'crashes for another reason than its seeds': {
