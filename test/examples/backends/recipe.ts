@@ -5,14 +5,18 @@ import { afterAll, beforeAll } from 'vitest'
 import { Installation } from '../../package/installation.ts'
 import { ROOT } from '../../repository.ts'
 
-export function useRecipe(name: 'postgres' | 'redis' | 'objects', packages: readonly string[]): Installation {
+export function useRecipe(
+  name: string,
+  packages: readonly string[],
+  folders: readonly string[] = [`examples/${name}`, `test/examples/backends/${name}`],
+): Installation {
   const project = new Installation(name, packages)
   beforeAll(async () => {
     await project.install()
     const link = join(project.folder, 'node_modules/rollcall')
     rmSync(link, { force: true })
     symlinkSync(ROOT, link, 'junction')
-    for (const source of [`examples/${name}`, 'test/examples/backends/common', `test/examples/backends/${name}`])
+    for (const source of ['test/examples/backends/common', ...folders])
       cpSync(join(ROOT, source), project.folder, { recursive: true })
   })
   afterAll(() => project[Symbol.dispose]())
