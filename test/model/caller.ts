@@ -65,6 +65,7 @@ export class Caller {
     const { refused, outlastsEnd, leaves, fails = [], failsInTrouble = [], failsWithKeySource = [] } = CALLS[call]
     const [{ state }, { check, isCalm: wasCalm }] = [subject.cluster, subject]
     const isRefused = refused === undefined ? false : refused(subject, signal)
+    const mustFail = leaves === true && subject.hasStuckMessages && state === 'running' && !subject.isEnding
     // It may start a handler, which may then make requests.
     if (isRefused !== true) subject.isDrained = false
 
@@ -81,7 +82,10 @@ export class Caller {
       return isRefused !== false || isInterrupted
     }
     return {
-      onSuccess: () => check(isRefused !== true, `${call} is not refused while ${state}`),
+      onSuccess: () => {
+        check(isRefused !== true, `${call} is not refused while ${state}`)
+        check(!mustFail, `${call} resolves although it drops messages`)
+      },
       onFailure: (error) => {
         const isAborted = signal?.aborted === true && error === signal.reason
         const isExpected = isAborted || (error instanceof RollcallError && isAllowed(error.code))

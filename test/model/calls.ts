@@ -181,6 +181,7 @@ const TOPICS: Record<string, Call> = {
       const topic = s.cluster.topic('own')
       const hang = () => {
         s.hasStuckQueue = true
+        s.hasStuckMessages ||= s.cluster.state === 'running' && !s.isEnding
         return never()
       }
       topic.subscribe(hang, { local: true, concurrency: 1 })

@@ -57,6 +57,8 @@ export class Subject {
   isDrained = false
   /** Whether messages may wait behind a handler that never ends. */
   hasStuckQueue = false
+  /** Whether some that it accepted while it ran are sure to, so that a leave must reject. */
+  hasStuckMessages = false
   /** How many jobs and calls are open for which a leave must wait. */
   #awaited = 0
   #number = 0
