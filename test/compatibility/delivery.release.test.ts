@@ -64,6 +64,31 @@ async function lossOf(run, senderVersion, receiverVersion) {
   return COUNT - handled
 }
 
+/** Two senders leave with more than a slow loop has room for. */
+async function lossAtLeave(senderVersion, receiverVersion) {
+  const receiver = await start(receiverVersion, 'receiver', 128)
+  const senders = []
+  for (const name of ['one', 'two']) senders.push(await start(senderVersion, name, 2048, [receiver.self.address]))
+  let [handled, delayMs] = [0, 200]
+  void (async () => {
+    for await (const { message } of receiver.events()) if (message?.data) handled += await sleep(delayMs, 1)
+  })()
+  for (const sender of senders)
+    for (let sent = 0; sent < COUNT; sent++) expect(sender.send('receiver', BODY)).toBe(true)
+  await Promise.allSettled(senders.map((sender) => sender.leave()))
+  delayMs = 0
+  await receiver.leave()
+  return 2 * COUNT - handled
+}
+
+it('Leaving senders lose nothing, and no more beside the last release than it does alone', LIMIT, async () => {
+  const last = await lossAtLeave(LAST_RELEASE, LAST_RELEASE)
+  expect([await lossAtLeave('current', 'current'), last > 0]).toEqual([0, true])
+  expect(await lossAtLeave(LAST_RELEASE, 'current')).toBeLessThanOrEqual(last)
+  // That release drops a loop's whole queue at once, so its loss depends on when exactly that happens.
+  expect(await lossAtLeave('current', LAST_RELEASE)).toBeLessThanOrEqual(last + 5)
+})
+
 describe.each(Object.entries(LOADS))('%s', (_, run) => {
   beforeAll(() => void load(LAST_RELEASE), LIMIT.timeout)
 

@@ -39,7 +39,7 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
     /** Resolves with the time that it took. */
     const leave = async (given) => {
       const startedAt = sim.now
-      await sim.settle(cluster.leave(given))
+      await sim.settle(cluster.leave(given), { withinMs: 120_000 })
       const tookMs = sim.now - startedAt
       await sim.run(1000)
       return tookMs
@@ -64,30 +64,59 @@ describe.each(sample([false, true]))('The default leave(), with thread: %s,', (t
       expect(logs[0]).toEqual(range(400))
     })
 
-    it('ends after eight seconds, and is still announced', async () => {
-      const { reasons, queue, leave } = await start(2, FAR)
+    it('outlasts eight seconds while its queue moves, and is still announced', async () => {
+      const { logs, reasons, queue, leave } = await start(2, FAR)
       queue(way, 200, 100_000)
-      const tookMs = await leave()
-      expect([tookMs > 7800, tookMs <= 8005, reasons]).toEqual([true, true, ['left']])
+      expect(await leave()).toBeGreaterThan(9000)
+      expect([logs[0], reasons]).toEqual([range(200), ['left']])
     })
 
     it('is not what an explicit timeout gets', async () => {
-      const { queue, leave } = await start(2, FAR)
+      const { sim, cluster, queue } = await start(2, FAR)
       queue(way, 400)
-      expect(await leave({ timeoutMs: 1000 })).toBeLessThanOrEqual(1005)
+      const startedAt = sim.now
+      const outcome = await sim.settle(cluster.leave({ timeoutMs: 1000 }).catch(({ code }) => code))
+      expect(sim.now - startedAt).toBeLessThanOrEqual(1005)
+      // A subscriber gets a gap, but nobody else could report the sends.
+      expect(outcome).toEqual(way === 'send' ? 'ROLLCALL_TIMEOUT' : { spread: true })
     })
 
     it.each([
-      [2, 'vanish'],
-      [3, 'vanish'],
-      [3, 'pause'],
-      [6, 'crash'],
-    ])('stays below 1.5 s among %i members if the backlog is for one hit by %s', async (size, fault) => {
+      [7005, 2, 'vanish'],
+      [7005, 3, 'vanish'],
+      [7005, 3, 'pause'],
+      [1500, 6, 'crash'],
+    ])('stays below %i ms among %i members if the backlog is for one hit by %s', async (mostMs, size, fault) => {
       const { sim, cluster, peer, queue, leave } = await start(size)
       sim[fault](peer, 20_000)
       queue(way, 100)
       void cluster.broadcast([0])
-      expect(await leave()).toBeLessThan(1500)
+      expect(await leave()).toBeLessThan(mostMs)
+    })
+
+    it.each([
+      ['its first messages', 0],
+      ['later messages', 1],
+    ])('delivers %s over a link that is down for 2.5 s, and tells the others at once', async (_, earlier) => {
+      const { sim, peer, logs, reasons, queue, leave } = await start(3)
+      queue(way, earlier, 10)
+      await sim.run(100)
+      sim.partition([peer])
+      sim.at(sim.now + 1500, () => expect(reasons).toEqual(['left']))
+      sim.at(sim.now + 2500, () => sim.heal())
+      queue(way, 5, 10)
+      await leave()
+      expect(logs[0].filter((item) => item !== 'gap')).toEqual([...range(earlier), ...range(5)])
+    })
+
+    it('does not wait for a silent peer that is owed no message', async () => {
+      const { sim, cluster, members, queue, leave } = await start(3)
+      queue(way, 1, 10)
+      await sim.run(100)
+      sim.vanish(members[2])
+      cluster.ask(members[2], 0).catch(() => {})
+      queue('send', 1, 10)
+      expect(await leave()).toBeLessThan(2100)
     })
   })
 

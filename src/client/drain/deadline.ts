@@ -21,6 +21,8 @@ export class Deadline {
   readonly #beganAt: number
   /** From when the time counts. */
   #since: number
+  /** The handlers of `close` have at least until then. */
+  #closeUntil = -Infinity
   /** Bound: the service's handlers. */
   readonly #finishedAt = new Map<Consumer, number>()
 
@@ -33,7 +35,7 @@ export class Deadline {
   }
 
   get leftMs(): number {
-    return this.#since + this.timeoutMs - this.#clock.now()
+    return Math.max(this.#since + this.timeoutMs, this.#closeUntil) - this.#clock.now()
   }
 
   get hasPassed(): boolean {
@@ -42,7 +44,7 @@ export class Deadline {
 
   /** The time that handlers still have. */
   get workLeftMs(): number {
-    return this.leftMs - this.departureMs
+    return this.#since + this.timeoutMs - this.#clock.now() - this.departureMs
   }
 
   get isWorkOverdue(): boolean {
@@ -52,6 +54,11 @@ export class Deadline {
   /** The handlers' time now counts from then, which may be earlier than before. The last part stays whole. */
   countFrom(since: number): void {
     this.#since = Math.max(since, this.#clock.now() - HANDLER_MS)
+  }
+
+  /** The time of delivering messages is not taken from the handlers of `close`. */
+  onFlushed(agoMs: number): void {
+    if (!this.isFixed) this.#closeUntil = this.#clock.now() + Math.max(this.departureMs, this.timeoutMs - agoMs)
   }
 
   onFinished(consumer: Consumer): void {

@@ -183,6 +183,22 @@ export class Drain {
     this.#work.changed()
   }
 
+  // For the streams, at the end of a leave.
+
+  /** Delivering messages has taken long. It was done so long ago, or has been given up. */
+  onFlushed(agoMs: number): void {
+    this.#deadline?.onFlushed(agoMs)
+  }
+
+  /** Accepted sends to that peer have never left, although it answers. Those already have a warning. */
+  onUnsent(name: string): void {
+    const dropped = `has dropped accepted sends to ${JSON.stringify(name)} that it had yet to transmit`
+    const remedy = 'pass leave() a longer timeoutMs, or check the handler of that member and the path to it'
+    this.#failure ??= this.#isWorkOverdue
+      ? new RollcallError('ROLLCALL_TIMEOUT', `the leave has run out of time, and ${dropped}; ${remedy}`)
+      : new RollcallError('ROLLCALL_STATE', `the cluster has closed during its leave, and ${dropped}; let it finish`)
+  }
+
   // For the session.
 
   /** Whether any handler runs, or any message waits for one. After the end, these are the handlers of `close`. */
@@ -444,6 +460,7 @@ function cutMessage(what: string, remedy: string = 'let it end sooner', note: st
   return `the leave has run out of time for ${what}; ${remedy}, or pass leave() a longer timeoutMs${note}`
 }
 
-function leaveCommand({ timeoutMs = DEPARTURE_MS }: LeaveHost, longestMs: number): LeaveCommand {
-  return { type: 'leave', timeoutMs: Math.min(longestMs, timeoutMs), longestMs }
+function leaveCommand({ timeoutMs }: LeaveHost, longestMs: number): LeaveCommand {
+  const renewedMs = timeoutMs === undefined ? HANDLER_MS + DEPARTURE_MS : undefined
+  return { type: 'leave', timeoutMs: Math.min(longestMs, timeoutMs ?? DEPARTURE_MS), longestMs, renewedMs }
 }

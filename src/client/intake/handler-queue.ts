@@ -198,10 +198,14 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
     const mailbox = (this.#mailbox ??= this.#newMailbox())
     const canHold = this.canHold(item)
     const isBehind = mailbox.bytes > HOLD_BYTES || this.#backlogMs > HOLD_MS
-    const outcome = mailbox.add(item, this.#mayBurst || (canHold && this.holds.mayStop))
-    if (outcome === 'queued') this.#work.onQueued()
+    const outcome = mailbox.add(
+      item,
+      this.#mayBurst || (canHold && this.holds.mayStop),
+      canHold && this.holds.stopsSends,
+    )
+    if (outcome === 'queued' || outcome === 'full') this.#work.onQueued()
     if (isBehind && outcome !== 'dropped' && canHold) this.holds.add(item.from)
-    if (outcome !== 'dropped' && canHold) this.holds.onGrown(item.from, mailbox.bytes)
+    if (outcome !== 'dropped' && canHold) this.holds.onGrown(item.from, mailbox.bytes, outcome === 'full')
     this.#check ??= this.#scheduleCheck()
     if (outcome === 'overflow') this.drop(item, 'overflow')
   }

@@ -65,20 +65,21 @@ export class Mailbox<Item extends Delivery> {
     return this.#entries.toArray().some((entry) => 'payload' in entry && test(entry))
   }
 
-  /** `dropped` follows {@link Mailbox.dropUntilGap}. */
-  add(delivery: Item, mayBurst: boolean): 'queued' | 'overflow' | 'dropped' {
+  /** `dropped` follows {@link Mailbox.dropUntilGap}. `full`: it is queued in the reserve, which only a stopped sender has. */
+  add(delivery: Item, mayBurst: boolean, isStopped: boolean = false): 'queued' | 'full' | 'overflow' | 'dropped' {
     const { name } = delivery.from
     if (this.#dropping.has(name)) return 'dropped'
     const bytes = this.#bytesOf(delivery)
     const queued = (this.#bytesFrom.get(name) ?? 0) + bytes
     const added = delivery.mailboxes === 0 ? bytes : REFERENCE_BYTES
     const hasRoom = this.isEmpty || this.#bytes + bytes <= PEER_QUEUE_RESERVE || this.#account.allows(queued, added)
-    if (!hasRoom || (!mayBurst && queued > STEADY_QUEUE_LIMIT)) return 'overflow'
+    const fits = hasRoom || (isStopped && !this.#account.isFull(queued, added))
+    if (!fits || (!mayBurst && queued > STEADY_QUEUE_LIMIT)) return 'overflow'
     // A message that waits must not hold its whole datagram.
     if (delivery.mailboxes === 0) delivery.payload = this.#packer.store(delivery.payload, this.#bytes)
     this.#push(delivery)
     this.#gaps.delete(name)
-    return 'queued'
+    return hasRoom ? 'queued' : 'full'
   }
 
   /** Drops that publisher's messages until its next gap has had its turn. */

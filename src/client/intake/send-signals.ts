@@ -23,12 +23,13 @@ export class SendSignals {
       const due = names.filter((name) => !this.#isOverruled(type, name))
       signalSenders(type, due)
     }
-    const holds: SenderHolds = new SenderHolds({ surroundings, memory, signal, onStalled })
+    const holds: SenderHolds = new SenderHolds({ surroundings, memory, signal, onStalled, isForSends: true })
     return holds
   }
 
   #isOverruled(type: HoldSignal, name: string): boolean {
     if (type === 'release') return this.#holding.values().some((holds) => holds.has(name))
+    if (type === 'stop') return this.#holding.values().some((holds) => holds.isFull && holds.stops(name))
     return type === 'resume' && this.#holding.values().some((holds) => holds.stops(name))
   }
 }

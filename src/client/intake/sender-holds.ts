@@ -3,15 +3,18 @@
  *
  * Pausing a sender's stream would also hold back the replies that the handler may be waiting for. So messages are still
  * accepted, and only `publish()` on that topic, or `send()`, is slowed down. A queue that is nearly full also *stops* its
- * senders, which is the last step before it drops messages.
+ * senders. Those that leave pass that stop, until the queue is *full*.
  */
 import type { Account } from '../../protocol/tools/memory.ts'
 import { HOLD_REFRESH_MS, STALL_TIMEOUT_MS } from '../../protocol/tools/queue-limits.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
 import type { Member } from '../member.ts'
 
-/** `hold` refuses or delays new messages, until `release`. `stop` comes only beside it, and lasts until `resume`. */
-export type HoldSignal = 'hold' | 'release' | 'stop' | 'resume'
+/**
+ * `hold` refuses or delays new messages, until `release`. `stop` comes only beside it, and lasts until `resume`.
+ * `full` is the stop of a full queue, and `stuck` the same without progress since the last signal.
+ */
+export type HoldSignal = 'hold' | 'release' | 'stop' | 'full' | 'stuck' | 'resume'
 
 type Sender = Pick<Member, 'name' | 'instance'>
 
@@ -27,6 +30,8 @@ export interface HoldsContext {
    * holds do not expire.
    */
   readonly onExpired?: (() => void) | undefined
+  /** A stop then keeps queued messages with their senders. For a topic, it only makes the hold last. */
+  readonly isForSends?: true
   /** For how long without progress a stop lasts. Default: no limit. */
   readonly stopMs?: (() => number) | undefined
   /** Called each second while senders have been stopped for {@link STALL_TIMEOUT_MS} without progress. */
@@ -40,6 +45,8 @@ export class SenderHolds {
   /** The same for those that are stopped too. */
   readonly #stopped = new Map<string, string>()
   #stoppedAtBytes = 0
+  /** Defined while the queue is full. */
+  #fullAtBytes: number | undefined
   /** Otherwise the holds end with the stop. */
   #isBehind = false
   #refresh: Timer | undefined
@@ -64,6 +71,15 @@ export class SenderHolds {
     return this.#stopped.size > 0
   }
 
+  /** Whether no more sends come than are in transit, once the queue is full. */
+  get stopsSends(): boolean {
+    return this.isStopping && this.#context.isForSends === true
+  }
+
+  get isFull(): boolean {
+    return this.#fullAtBytes !== undefined
+  }
+
   has(name: string): boolean {
     return this.#held.values().some((held) => held === name)
   }
@@ -77,18 +93,21 @@ export class SenderHolds {
     if (!this.#held.has(sender.instance)) this.#hold(sender)
   }
 
-  /** A message of that sender has made the queue so long. */
-  onGrown(sender: Sender, bytes: number): void {
+  /** A message of that sender has made the queue so long. `isOverShare`: the queue is full for that sender. */
+  onGrown(sender: Sender, bytes: number, isOverShare: boolean = false): void {
     const { memory, signal } = this.#context
-    if (!memory.received.isNearlyFull(bytes) || this.#stopped.has(sender.instance) || !this.mayStop) return
-    if (!this.isStopping) this.#stoppedAtBytes = bytes
-    this.#stopped.set(sender.instance, sender.name)
-    // An earlier hold may have expired.
-    this.#hold(sender)
-    signal('stop', [sender.name])
+    if (memory.received.isNearlyFull(bytes) && !this.#stopped.has(sender.instance) && this.mayStop)
+      this.#stop(sender, bytes)
+    if (!this.stopsSends || this.isFull || !(isOverShare || memory.received.isFull(bytes))) return
+    this.#fullAtBytes = bytes
+    signal('full', [...this.#stopped.values()])
   }
 
   onShrunk(bytes: number): void {
+    if (this.#fullAtBytes !== undefined && bytes <= RESUME_SHARE * this.#fullAtBytes) {
+      this.#fullAtBytes = undefined
+      this.#context.signal('stop', [...this.#stopped.values()])
+    }
     if (!this.isStopping || bytes > RESUME_SHARE * this.#stoppedAtBytes) return
     if (this.#isBehind) this.#resume()
     else this.release()
@@ -134,7 +153,16 @@ export class SenderHolds {
     this.#context.signal('hold', [name])
   }
 
+  #stop(sender: Sender, bytes: number): void {
+    if (!this.isStopping) this.#stoppedAtBytes = bytes
+    this.#stopped.set(sender.instance, sender.name)
+    // An earlier hold may have expired.
+    this.#hold(sender)
+    this.#context.signal(this.isFull ? 'full' : 'stop', [sender.name])
+  }
+
   #resume(): void {
+    this.#fullAtBytes = undefined
     const names = [...this.#stopped.values()]
     this.#stopped.clear()
     if (names.length > 0) this.#context.signal('resume', names)
@@ -146,6 +174,7 @@ export class SenderHolds {
       const { signal, onExpired, onStalled } = this.#context
       // Each signal lasts for STALL_TIMEOUT_MS, so the last one comes that long before the end.
       const isRepeated = onExpired === undefined || this.#idleMs + STALL_TIMEOUT_MS <= this.#patienceMs
+      const stop = !this.isFull ? 'stop' : this.#idleMs === 0 ? 'full' : 'stuck'
       this.#idleMs += HOLD_REFRESH_MS
       this.#refresh = this.#scheduleRefresh()
       if (this.#idleMs >= this.#patienceMs) {
@@ -153,7 +182,7 @@ export class SenderHolds {
         this.#makeRoom()
       }
       if (isRepeated) signal('hold', [...this.#held.values()])
-      if (isRepeated && this.isStopping) signal('stop', [...this.#stopped.values()])
+      if (isRepeated && this.isStopping) signal(stop, [...this.#stopped.values()])
       if (this.isStopping && this.#idleMs >= STALL_TIMEOUT_MS) onStalled?.()
     }
     return this.#context.surroundings.timer(HOLD_REFRESH_MS, refresh, { unref: true })

@@ -81,6 +81,12 @@ export class Segmenter<Message extends ChannelMessage> {
     return Math.max(this.#bytes, this.#offset) < segments * this.#capacity
   }
 
+  /** The messages whose end has not been cut. */
+  get uncut(): readonly Message[] {
+    const queued = this.#queue.toArray()
+    return this.#current === undefined ? queued : [this.#current, ...queued]
+  }
+
   push(message: Message): void {
     this.#queue.push(message)
   }

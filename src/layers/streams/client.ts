@@ -13,13 +13,14 @@ export const STREAMS_CLIENT: ClientDefinition<Client<unknown, StreamsEvent>> = {
 }
 
 function onEvent(event: StreamsEvent, context: ClientContext<unknown, StreamsCommand>): void {
+  if (event.type === 'flushed') return context.drain.onFlushed(event.agoMs)
   if (event.type !== 'checkpoint') return warnAbout(event, context)
   const { name, checkpoint } = event
   context.intake.inbox.measure(name, (waitedMs) => context.post({ type: 'handled', name, checkpoint, waitedMs }))
 }
 
 function warnAbout(
-  event: Exclude<StreamsEvent, { type: 'checkpoint' }>,
+  event: Exclude<StreamsEvent, { type: 'checkpoint' | 'flushed' }>,
   { view, warn }: ClientContext<unknown, StreamsCommand>,
 ): void {
   const key = { kind: event.type, about: event.name }

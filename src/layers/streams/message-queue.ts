@@ -50,6 +50,10 @@ export class MessageQueue<Message extends Queued> {
     this.#count(this.#source().shift() as Message, -1)
   }
 
+  toArray(): Message[] {
+    return [this.#urgent, this.#overtaken, this.#main].flatMap((queue) => queue.toArray())
+  }
+
   /** Removes and returns the matching messages. */
   discard(matches: (message: Message) => boolean): Message[] {
     const discarded: Message[] = []

@@ -143,6 +143,15 @@ export class Sender<Message extends ChannelMessage> {
     return this.#acksDuringStall >= 2 && this.oldestBytes > SMALL_PAYLOAD
   }
 
+  /** The messages whose end has never left. */
+  get unsent(): readonly Message[] {
+    return this.#segmenter.uncut
+  }
+
+  get unacknowledged(): readonly Message[] {
+    return [...this.#outstanding.flatMap(({ completes }) => completes), ...this.unsent]
+  }
+
   /** The sequence number of the next new segment. */
   get nextSequence(): number {
     return this.#nextSequence

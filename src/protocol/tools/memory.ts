@@ -93,8 +93,13 @@ export class Account {
     return this.allows(queueBytes / 2, addedBytes)
   }
 
-  /** Whether such a queue may keep so much. If it has stopped its senders, it also has room for what each has in transit. */
+  /** Whether a queue that has stopped its senders must also stop those that leave. Alone, it holds three quarters then. */
+  isFull(queueBytes: number, addedBytes: number = 0): boolean {
+    return !this.allowsCommon(queueBytes / 3, addedBytes)
+  }
+
+  /** Whether a common queue may keep so much. If it has stopped its senders, it has nearly all the rest for what is in transit. */
   keepsCommon(queueBytes: number, isStopping: boolean): boolean {
-    return this.allowsCommon(isStopping ? queueBytes / 3 : queueBytes, 0)
+    return this.allowsCommon(isStopping ? queueBytes / 32 : queueBytes, 0)
   }
 }

@@ -4,8 +4,10 @@ import {
   CANCEL_LIMIT,
   decodeCancel,
   decodeFrame,
+  decodeHold,
   encodeCancel,
   encodeFrame,
+  encodeHold,
   frameCost,
 } from '../../../src/layers/direct/frames.ts'
 import { encodedDirect } from '../../../src/payload/values.ts'
@@ -38,6 +40,23 @@ it.each([
   ['84a6726561736f6ea57468726577a76d657373616765a26e6fa4636f646507a66578706f7365c3', { expose: true }],
 ])('The payload %s of a failure has the documented format', (hex, fields) => {
   expect(Buffer.from(encodeFailure('threw', { message: 'no', code: 7, ...fields })).toString('hex')).toBe(hex)
+})
+
+it.each([
+  ['00', 'hold'],
+  ['01', 'release'],
+  ['0200', 'stop'],
+  ['0201', 'full'],
+  ['0202', 'stuck'],
+  ['03', 'resume'],
+  ['04', 'refuse'],
+])('The frame %s of the holds is %s', (hex, type) => {
+  expect([Buffer.from(encodeHold(type)).toString('hex'), decodeHold(Buffer.from(hex, 'hex'))]).toEqual([hex, type])
+})
+
+it('A stop without a known second byte says nothing about its queue', () => {
+  const frames = [[2], [2, 3], [5], []].map((bytes) => decodeHold(Uint8Array.from(bytes)))
+  expect(frames).toEqual(['bare-stop', 'bare-stop', undefined, undefined])
 })
 
 it('A frame of an unknown type is ignored', () => {

@@ -118,7 +118,8 @@ describe.each([...sample(KEYS), ['with threads', { thread: true }]])('Closing, %
       sim.at(sim.now + 1000 + 1543, () => sim.heal())
       reply('done')
       void worker.topic('t').publish('lost')
-      void worker.leave()
+      // A default leave would wait for the subscriber.
+      void worker.leave({ timeoutMs: 2000 })
     })
     const call = sim.settle(caller.ask('m0', 'job', { timeoutMs: 30_000 }))
     await expect(call).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
