@@ -14,6 +14,7 @@ const REUNION_MS = 10_000
 
 export interface ReunionsParts {
   readonly surroundings: Pick<Surroundings, 'now'>
+  readonly peers: ReadonlyMap<number, Peer>
   readonly planner: Pick<Planner, 'hostCount' | 'isAssigned'>
   readonly runner: Pick<Runner, 'ids'>
   readonly claims: Pick<Claims, 'lose'>
@@ -24,6 +25,9 @@ export class Reunions {
   /** This member's side cannot be larger until then. */
   #limit = { side: 0, until: -Infinity }
 
+  /** The peers that were listed at its latest absence, and have yet to say that they have removed it. Bound: the members. */
+  #silent = new Set<Peer>()
+
   constructor(parts: ReunionsParts) {
     this.#parts = parts
   }
@@ -31,6 +35,12 @@ export class Reunions {
   /** This member has stalled for long enough to be removed, and so was no side at all. */
   onAbsence(): void {
     this.#limitTo(0)
+    this.#silent = new Set(this.#parts.peers.values())
+  }
+
+  /** A peer that has gone during the absence cannot say what it has run. */
+  onLeave(peer: Peer): void {
+    if (this.#silent.delete(peer) && this.#limited(1) === 0) this.#loseTo(peer)
   }
 
   onJoin(peer: Peer): void {
@@ -41,6 +51,7 @@ export class Reunions {
   /** Call it before the peer has taken the session of this statement. */
   onSession(peer: Peer, { declaration }: Statement): void {
     const side = declaration?.side ?? 0
+    this.#silent.delete(peer)
     if (peer.session !== undefined) {
       // This member has not removed the peer. It was a side only if most hosts have stayed with it.
       const rest = this.#limited(this.#parts.planner.hostCount - side)
@@ -53,10 +64,15 @@ export class Reunions {
   compare(peer: Peer, { answered, declaration }: Statement): void {
     if (peer.hasCompared || answered < peer.ownSession) return
     const side = declaration?.side ?? 0
-    const held = new Set(peer.holdings.entries)
     peer.hasCompared = true
-    if (side > 0 && side >= peer.ownSide)
-      this.#parts.claims.lose(this.#parts.runner.ids.filter((id) => held.has(id) || peer.hasSet(id)))
+    if (side > 0 && side >= peer.ownSide) this.#loseTo(peer)
+  }
+
+  /** Its list may be unknown yet. */
+  #loseTo(peer: Peer): void {
+    const { claims, runner } = this.#parts
+    const held = new Set(peer.holdings.entries)
+    claims.lose(runner.ids.filter((id) => held.has(id) || peer.hasSet(id)))
   }
 
   #limited(side: number): number {

@@ -25,7 +25,7 @@ export class RunWarnings {
   }
 
   ended(key: TaskKey): void {
-    const remedy = "to keep it running, end it with return () => cleanUp(), or with await once(signal, 'abort')"
+    const remedy = 'to keep it running until its signal aborts, return a cleanup function, such as () => {}'
     this.#warn(key, 'ended', `has ended, and is restarted; ${remedy}`)
   }
 
@@ -41,7 +41,7 @@ export class RunWarnings {
   }
 
   stuck(key: TaskKey, ms: number, cannotStop: boolean): void {
-    const problem = `has not stopped ${ms / 1000} s after its signal aborted, so no other host can start it`
+    const problem = `has not stopped ${ms / 1000} s after its signal aborted, so its key can neither move nor restart`
     const remedy = cannotStop ? HOW_TO_STOP : 'pass the signal to all that it awaits, and give its cleanup a timeout'
     this.#warn(key, 'stuck', `${problem}; ${remedy}`)
   }

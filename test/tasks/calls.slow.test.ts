@@ -193,6 +193,18 @@ describe('A stop', () => {
   })
 })
 
+it('A cleanup can make calls until close() has resolved', async () => {
+  const replies = []
+  const { sim, names, tasks, act } = await called((key, { handle }) => {
+    handle(() => key)
+    return async () => key === 'k' && replies.push(await tasks.call('other'))
+  })
+  await sim.call(names[1], (other) => other.tasks.set(['other']))
+  await sim.run(100)
+  await act(() => tasks.close().then(() => tasks.call('other').catch(({ code }) => replies.push(code))))
+  expect(replies).toEqual(['other', 'ROLLCALL_STATE'])
+})
+
 it('handle() refuses what is no function', async () => {
   const { warnings } = await start(serving({}))
   expect(warnings[0].cause).toMatchObject({ code: 'ROLLCALL_OPTIONS' })

@@ -5,10 +5,13 @@ import { createTasks } from '../../src/tasks/index.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { startMembers } from '../support/members.ts'
 import { hostsOf, NAMES, urls } from './hosts.ts'
+import { STEADY } from './spans.ts'
 
 answersNode()
 
 const MINUTE = 60_000
+/** Half a minute of failures, the longest pause, and a few reviews. */
+const LENT_MS = 70_000
 const [A, B, C, D, E] = NAMES
 /** Fewer probes, since these tests last for minutes. */
 const options = () => ({ probeIntervalMs: 5000 })
@@ -27,7 +30,7 @@ function movesSince({ spans }, since) {
 }
 
 it.each([
-  ['at once', 20, MINUTE],
+  ['at once', 20, LENT_MS],
   ['after 15 s', 15_000, 2 * MINUTE],
 ])(
   'A host whose tasks fail %s lends them, tries one every five minutes, and gets all back',
@@ -77,7 +80,7 @@ it('A host that starts broken gives its share back', async () => {
   await using hosts = await started()
   hosts.sim.add(E)
   hosts.setBroken(E, true)
-  await hosts.sim.run(30_000)
+  await hosts.sim.run(LENT_MS)
   expect(hosts.loads()).toEqual([10, 10, 10, 10, 0])
 })
 
@@ -108,21 +111,56 @@ it('A single key that fails on every host moves and restarts rarely', async () =
 
 it('Lent keys leave a borrower that breaks, and return when the last fit host leaves', async () => {
   await using hosts = await started()
+  const own = hosts.runningOn(A)
   hosts.setBroken(A, true)
-  await hosts.sim.run(MINUTE)
+  await hosts.sim.run(LENT_MS)
   hosts.setBroken(B, true)
-  await hosts.sim.run(MINUTE)
+  await hosts.sim.run(LENT_MS)
   expect(hosts.loads()).toEqual([0, 0, 20, 20])
-  for (const host of [A, B]) hosts.setBroken(host, false)
+  hosts.setBroken(A, false)
   for (const host of [C, D]) hosts.sim.leave(host)
   await hosts.sim.run(5000)
-  expect(hosts.loads()).toEqual([20, 20])
+  expect(hosts.runningOn(A)).toEqual(expect.arrayContaining(own))
+  await hosts.sim.run(2 * LENT_MS)
+  expect(hosts.loads()).toEqual([40, 0])
+})
+
+it.each([
+  ['one host', 40, [A]],
+  ['all hosts', 1, [A, B, C, D]],
+])('A fault of 30 s on %s moves none of %i keys', async (_, count, broken) => {
+  await using hosts = await started({ keys: () => urls(count) })
+  for (const host of broken) hosts.setBroken(host, true)
+  await hosts.sim.run(30_000)
+  for (const host of broken) hosts.setBroken(host, false)
+  await hosts.sim.run(2 * MINUTE)
+  expect(movesSince(hosts, 2000)).toBe(0)
+})
+
+it('A repaired lender takes its keys back from a sole borrower that breaks', async () => {
+  await using hosts = await started({ members: 2 })
+  hosts.setBroken(A, true)
+  await hosts.sim.run(LENT_MS)
+  hosts.setBroken(A, false)
+  hosts.setBroken(B, true)
+  await hosts.sim.run(15_000)
+  expect(hosts.runningOn(A)).toHaveLength(20)
+})
+
+it('New hosts relieve a borrower that has over twice its share', async () => {
+  await using hosts = await started({ members: 2, keys: () => urls(60) })
+  hosts.setBroken(A, true)
+  await hosts.sim.run(LENT_MS)
+  for (const host of NAMES.slice(2, 6)) hosts.sim.add(host)
+  await hosts.sim.run(5000)
+  expect(Math.max(...hosts.loads())).toBeLessThanOrEqual(21)
+  expect(await hosts.observe(urls(60), 10_000)).toEqual(STEADY)
 })
 
 it('A key that is dropped while it is lent stops waiting', async () => {
   await using hosts = await started()
   hosts.setBroken(A, true)
-  await hosts.sim.run(MINUTE)
+  await hosts.sim.run(LENT_MS)
   for (const host of hosts.sim.running) hosts.set(host, [])
   await hosts.sim.run(1000)
   expect([hosts.loads(), hosts.stats(A).waiting]).toEqual([[0, 0, 0, 0], 0])

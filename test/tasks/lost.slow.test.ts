@@ -48,6 +48,17 @@ describe('A host that has stalled until it was removed loses all its runs', () =
     await expectLost(hosts, [A], () => sim.run(15_000))
   })
 
+  it('also if its only peer has run them, and has been replaced', async () => {
+    await using hosts = await started({ members: 2, options: () => ({ seeds: [A, B] }) })
+    const { sim } = hosts
+    sim.pause(A, 20_000)
+    await sim.run(15_000)
+    sim.leave(B)
+    await sim.run(4900)
+    sim.restart(B)
+    await expectLost(hosts, [A], () => sim.run(5000))
+  })
+
   it('except those of keys that no other host has set', async () => {
     await using hosts = await started({ keys: (host) => (host === A ? [...KEYS, 'own'] : KEYS) })
     hosts.sim.pause(A, 20_000)

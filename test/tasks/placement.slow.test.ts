@@ -110,7 +110,7 @@ it.each([0, -1, Infinity, Number.NaN, 'heavy', null, true])('The weight %j is re
   expect(() => createTasks(members[0], 'poll', idle, { weight })).toThrow(/weight must be a positive number/)
 })
 
-it('Names with one key each follow hosts that start one by one', async () => {
+it('Names with one key each are spread, although hosts start and reload one by one', async () => {
   const service = ({ cluster }) =>
     Array.from({ length: 24 }, (_, job) => {
       const tasks = createTasks(cluster, `job-${job}`, idle)
@@ -122,8 +122,15 @@ it('Names with one key each follow hosts that start one by one', async () => {
     sim.add(host)
     await sim.run(2000)
   }
-  const loads = sim.running.map((host) => sim.service(host).flatMap(({ running }) => running).length)
+  const loadsNow = () => sim.running.map((host) => sim.service(host).flatMap(({ running }) => running).length)
+  const loads = loadsNow()
   expect([loads.reduce((sum, load) => sum + load), Math.min(...loads) >= 2]).toEqual([24, true])
+  for (const key of ['second', 'third'])
+    for (const host of sim.running) {
+      await sim.call(host, (all) => all.forEach((tasks) => tasks.set([key])))
+      await sim.run(500)
+    }
+  expect(loadsNow()).toEqual(loads)
 })
 
 it('A host that was blocked through many changes names the right owners', async () => {

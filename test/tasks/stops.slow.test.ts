@@ -90,6 +90,17 @@ describe('A cleanup', () => {
     expect(calls).toEqual([true])
   })
 
+  it('that comes late lets timers fire first', async () => {
+    let [naps, isBusy] = [0, true]
+    const { act, tasks } = await start(async (_, { signal }) => {
+      await once(signal, 'abort')
+      setTimeout(() => (isBusy = false), 50)
+      while (++naps < 1000 && isBusy) await new Promise((wake) => signal.addEventListener('abort', wake))
+    })
+    await act(() => tasks.set([]))
+    expect([isBusy, naps < 100, tasks.running]).toEqual([false, true, []])
+  })
+
   it('extends a leave each time that it ends', async () => {
     let [saved, connection] = [0, Promise.resolve()]
     const save = () => (connection = connection.then(() => sleep(200)).then(() => saved++))
@@ -129,6 +140,12 @@ describe('fail()', () => {
     const { sim, warnings } = await start((_key, { fail }) => (++starts === 1 ? first(fail, () => calls++) : idle()))
     await sim.run(2000)
     expect([starts, calls, warnings.length]).toEqual([2, cleanups, 1])
+  })
+
+  it('in a task that then hangs makes it count as waiting', async () => {
+    const { sim, stats } = await start((_, { fail }) => (fail(new Error('closed')), never()))
+    await sim.run(10_000)
+    expect(stats()).toEqual({ running: 0, waiting: 1, restarts: 0 })
   })
 
   it('is the same function each time that it is read', async () => {
