@@ -163,7 +163,8 @@ export class StartWait {
   /** Nobody is there yet, so the first of several members with one list of seeds starts at once. */
   #onVacant(vacant: readonly Address[], endpoint: Endpoint): void {
     const { seeds, balancerSearch } = this.#parts
-    if (balancerSearch.isRunning) return
+    // With a list, the join is under way, although the seed that sent it may count as silent again.
+    if (balancerSearch.isRunning || endpoint.engine.join.phase === 'introducing') return
     const mayFound = seeds.awaitsOnlySavedPeers(endpoint) && vacant.every((address) => seeds.isExpired(address))
     if ((!this.isRequired || mayFound) && seeds.isComplete(endpoint)) this.#continueWithoutSeed()
   }
