@@ -26,6 +26,11 @@ export function cellsOf(text: string): number {
   return graphemes(text).reduce((sum, grapheme) => sum + graphemeCells(grapheme), 0)
 }
 
+/** With blanks after it, up to `width` cells. */
+export function padded(text: string, width: number): string {
+  return text + ' '.repeat(Math.max(0, width - cellsOf(text)))
+}
+
 /** The longest run of whole characters from the start that fits into `width` cells. */
 export function fittingStart(text: string, width: number): string {
   let room = width

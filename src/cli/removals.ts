@@ -5,6 +5,7 @@ import { resolveOptions } from '../cluster/options.ts'
 import type { IncidentCause } from '../layers/history/incident.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { Surroundings } from '../surroundings.ts'
+import { cellsOf } from './cells.ts'
 import type { Shared } from './observer.ts'
 import { BRIEF_GRACE_MS, BRIEF_LINK_WITNESSES, resolveAll } from './survey/fetch.ts'
 import { OLDEST_ASKED } from './survey/lists.ts'
@@ -12,7 +13,7 @@ import { omittedBy } from './survey/unreached.ts'
 import type { Sides } from './survey/sides.ts'
 import { type Survey, survey } from './survey/survey.ts'
 import { seedOf } from './targets.ts'
-import { columns, counted, duration, namesText } from './text.ts'
+import { columns, counted, duration, namesText, wrapped } from './text.ts'
 import { type Explained, explainRemovals, isBystander } from './why/causes.ts'
 
 export interface Removal {
@@ -95,17 +96,32 @@ export function summaryOf({ name, address, cause, ageMs, returned }: Explained):
   return { name, address, cause, ageMs, ...(returned !== undefined && { returnedAfterMs: returned.afterMs }) }
 }
 
-/** A paragraph, or nothing. */
-export function removalLines(removals: readonly Removal[]): readonly string[] {
+/** A cause for people. JSON has the cause itself. */
+export function causeText(cause: IncidentCause): string {
+  return cause === 'port-closed' ? 'killed or firewalled' : cause
+}
+
+/** A paragraph, or nothing. An outcome that does not fit into its row goes below it. */
+export function removalLines(removals: readonly Removal[], width: number): readonly string[] {
   if (removals.length === 0) return []
-  const rows = shownRemovals(removals).map((removal) => {
-    const { name, address = '', cause, ageMs } = removal
-    return [escaped(name), escaped(address), `${duration(ageMs)} ago`, cause, outcomeText(removal)]
+  const shown = shownRemovals(removals)
+  const cells = shown.map(({ name, address = '', cause, ageMs }) => [
+    escaped(name),
+    escaped(address),
+    `${duration(ageMs)} ago`,
+    causeText(cause),
+  ])
+  const [header = '', ...rows] = columns([['name', 'address', 'when', 'cause'], ...cells], 4)
+  const withOutcomes = shown.flatMap((removal, index) => {
+    const [row = '', outcome] = [rows[index], outcomeText(removal)]
+    const line = `${row}  ${outcome}`.trimEnd()
+    return outcome === '' || cellsOf(line) <= width ? [line] : [row.trimEnd(), ...wrapped(`  ${outcome}`, width)]
   })
   return [
     '',
-    'removed in the last hour (`rollcall why NAME SEED` has the evidence):',
-    ...columns(rows, 5).map((row) => row.trimEnd()),
-    ...(removals.length > rows.length ? [`and ${counted(removals.length - rows.length, 'other')}`] : []),
+    ...wrapped('removed in the last hour (`rollcall why NAME SEED` has the evidence):', width),
+    header.trimEnd(),
+    ...withOutcomes,
+    ...(removals.length > shown.length ? [`and ${counted(removals.length - shown.length, 'other')}`] : []),
   ]
 }

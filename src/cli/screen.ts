@@ -1,6 +1,7 @@
 /** What `watch` shows on a terminal: a table of the members, those with trouble first, and below it what happened last. */
 import { escaped } from '../characters.ts'
 import { cellsOf, cut } from './cells.ts'
+import { EventColumns, type EventRow } from './event-columns.ts'
 import { columns, counted, duration } from './text.ts'
 
 /** A member as the table has it. */
@@ -22,9 +23,8 @@ export interface Watched {
 }
 
 /** Something that happened, as a line says it. */
-export interface Happened {
+export interface Happened extends EventRow {
   readonly atMs: number
-  readonly text: string
   readonly showsAge?: boolean
 }
 
@@ -66,10 +66,11 @@ export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width
     cut(escaped(name), 24), trouble === undefined ? calm({ leaving, busy, indirect, removal }) : `${leaving && !isGone ? 'leaving, ' : ''}${trouble.what}, ${ago(trouble.atMs)}`,
     returns === 0 ? '' : `${returns}×`, roundTripMs === undefined ? '' : duration(roundTripMs), isGone ? '' : duration(Math.max(0, nowMs - startedAtMs)), address,
   ])], width)
+  const events = new EventColumns(latest)
   const lines = [
     `${counted(living.length, 'member')}${suspects === 0 ? '' : `, ${suspects} suspected`}; watched for ${duration(nowMs - sinceMs)}. Ctrl-C ends.`,
     '', ...rows, ...(sorted.length > shown.length ? [`and ${counted(sorted.length - shown.length, 'other')}`] : []),
-    '', ...latest.map(({ atMs, text, showsAge }) => `${clock(atMs)}  ${text}${showsAge ? `  ${ago(atMs)}` : ''}`),
+    '', ...latest.map((event) => `${clock(event.atMs)}  ${events.line(event)}${event.showsAge ? `  ${ago(event.atMs)}` : ''}`),
   ]
   return lines.map((line) => cut(line.trimEnd(), width)).slice(0, height)
 }

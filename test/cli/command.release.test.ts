@@ -86,7 +86,9 @@ describe('The command rollcall', () => {
     const { status, output } = await rollcall(['members', cluster.seed])
     expect([status, output]).toEqual([
       0,
-      expect.stringMatching(/removed in the last hour.*\napi-2 .* ago +port-closed\n$/),
+      expect.stringMatching(
+        /removed in the last hour.*\nname +address +when +cause\napi-2 .* ago +killed or firewalled\n$/,
+      ),
     ])
     const { members, failed } = JSON.parse((await rollcall(['members', cluster.seed, '--json'])).output) as Record<
       string,

@@ -36,7 +36,7 @@ async function watchedLines(drainsAfterMs: number, ...flags: string[]): Promise<
 }
 
 it('watch shows the drain, and then the leave', async () => {
-  expect((await watchedLines(2000)).slice(1)).toEqual([
+  expect((await watchedLines(2000)).filter((line) => /^\d\d:/.test(line))).toEqual([
     expect.stringMatching(`update +${THIRD} +\\S+ +leaving$`),
     expect.stringMatching(`leave \\(left\\) +${THIRD} +\\S+$`),
   ])
@@ -47,5 +47,5 @@ it('watch shows the drain, and then the leave', async () => {
 })
 
 it('watch marks a member that was leaving before it began', async () => {
-  expect((await watchedLines(50))[0]).toContain(`${THIRD} (leaving)`)
+  expect((await watchedLines(50)).join('\n')).toMatch(new RegExp(`^3 members: [^:]*${THIRD}\\s+\\(leaving\\)`))
 })

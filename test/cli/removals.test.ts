@@ -37,9 +37,22 @@ describe('Recent removals', () => {
     expect(removals({ a: ofC, b: ofC, c: byC }).map(({ name }) => name)).toEqual(['d', 'c'])
   })
 
+  it('have a header, and put an outcome below its row only if it does not fit', () => {
+    const shown = [
+      { name: 'api-1', address: '10.0.0.1:7390', cause: 'port-closed', ageMs: 5000, returnedAfterMs: 2000 },
+      { name: 'db', address: '10.0.0.12:7390', cause: 'no-reply', ageMs: 62_000, removedBy: ['api-1', 'api-2'] },
+    ]
+    expect(removalLines(shown, 80).slice(2)).toEqual([
+      'name   address         when      cause',
+      'api-1  10.0.0.1:7390   5 s ago   killed or firewalled  returned after 2 s',
+      'db     10.0.0.12:7390  62 s ago  no-reply',
+      '  still runs; removed by api-1 and api-2',
+    ])
+  })
+
   it('show a failure that fifty graceful leaves have followed', () => {
     const leaves = Array.from({ length: 50 }, (_, index) => removal(`m${index}`, index, { cause: 'left' }))
-    const lines = removalLines(removals({ a: [...leaves, removal('x', 62_000)] }))
+    const lines = removalLines(removals({ a: [...leaves, removal('x', 62_000)] }), 80)
     expect(lines.slice(-2)).toEqual([expect.stringMatching(/^x +62 s ago +no-reply$/), 'and 41 others'])
   })
 })

@@ -10,7 +10,7 @@ function member(name: string, parts: Partial<Watched> = {}): Watched {
 }
 
 function screen(members: readonly Watched[], happened = 0): Screen {
-  return { members, happened: Array.from({ length: happened }, (_, index) => ({ atMs: NOW, text: `event ${index}` })), sinceMs: NOW - 5000, nowMs: NOW }
+  return { members, happened: Array.from({ length: happened }, (_, index) => ({ atMs: NOW, what: 'event', name: `${index}`, details: '' })), sinceMs: NOW - 5000, nowMs: NOW }
 }
 
 describe('The live table', () => {
@@ -38,10 +38,20 @@ describe('The live table', () => {
     expect(screenLines(screen([member('far', { indirect: true })]), 100, 24)[3]).toMatch(/^far +alive, indirect /)
   })
 
+  it('aligns the events below it, whatever their names and addresses', () => {
+    const happened = [['join', 'a', '10.0.0.1:1'], ['leave (left)', '東京', '10.0.0.100:7390'], ['suspect', 'worker-1', '10.0.0.2:7390']]
+      .map(([what, name, address]) => ({ atMs: NOW, what, name, address, details: 'x' }))
+    expect(screenLines({ ...screen([]), happened }, 100, 24).slice(-3).map((line) => line.slice(10))).toEqual([
+      'join          a         10.0.0.1:1       x',
+      'leave (left)  東京      10.0.0.100:7390  x',
+      'suspect       worker-1  10.0.0.2:7390    x',
+    ])
+  })
+
   it('shows the age and cause of a removal, also once the member has returned', () => {
-    const happened = [{ atMs: NOW - 62_000, text: 'removed  gone  port-closed', showsAge: true }]
+    const happened = [{ atMs: NOW - 62_000, what: 'removed', name: 'gone', details: 'no-reply', showsAge: true }]
     const lines = screenLines({ ...screen([member('calm'), member('returned', { removal: { what: 'stalled', atMs: NOW - 41_000 } })]), happened }, 100, 24)
-    expect([lines[3], lines.at(-1)]).toEqual([expect.stringMatching(/^returned +alive \(stalled, 41 s ago\)/), expect.stringMatching(/port-closed {2}62 s ago$/)])
+    expect([lines[3], lines.at(-1)]).toEqual([expect.stringMatching(/^returned +alive \(stalled, 41 s ago\)/), expect.stringMatching(/no-reply {2}62 s ago$/)])
   })
 
   it.each([[80, 24], [40, 10], [200, 60]])('fits a terminal of %i columns and %i lines, whatever happens, and says how many it leaves out', (width, height) => {
@@ -50,7 +60,7 @@ describe('The live table', () => {
       const lines = screenLines(screen(members, 100), width, height)
       expect(lines.length).toBeLessThanOrEqual(height)
       expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(width)
-      expect(lines.at(-1)).toContain('event 99')
+      expect(lines.at(-1)).toContain('event  99')
       expect(lines.some((line) => /^and \d+ others$/.test(line))).toBe(members.length === 300)
     }
   })

@@ -29,7 +29,7 @@ export const history: Command = command(
       const refused = refusedIn(survey)
       const states = { sides, brokenLinks, hidden, lossy, refused: refused.length > 0 ? refused : undefined }
       print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), ...states })])
-    } else print(output, historyLines(found, survey, output.isTTY === true ? widthOf(output) : Infinity))
+    } else print(output, historyLines(found, survey, widthOf(output)))
     return accounts.length > 0 ? 'passed' : 'unreached'
   },
 )

@@ -1,6 +1,6 @@
 /** The entries of `rollcall history` as text, and as JSON. */
 import { escaped } from '../../characters.ts'
-import { summaryOf } from '../removals.ts'
+import { causeText, summaryOf } from '../removals.ts'
 import { hiddenLines } from '../survey/hidden.ts'
 import { partialLines } from '../survey/links.ts'
 import { lossLines } from '../survey/losses.ts'
@@ -69,7 +69,7 @@ function entryText(entry: Entry): string {
   const [first] = removals
   const last = removals.at(-1) ?? first
   const names = namesText(removals.map(({ name }) => name).sort())
-  const causes = [...new Set(removals.map(({ cause }) => cause))].join(', ')
+  const causes = [...new Set(removals.map(({ cause }) => causeText(cause)))].join(', ')
   const span = duration(ageMs - last.ageMs)
   switch (kind) {
     case 'partition': {

@@ -7,7 +7,7 @@ import { ARGUMENTS, SEEDS } from '../observer.ts'
 import { prepareSurvey } from '../survey/fetch.ts'
 import { remembersMs } from '../survey/observation.ts'
 import { splitLines } from '../survey/sides.ts'
-import { jsonText, paragraphs, print, printWrapped, widthOf, wrapped } from '../text.ts'
+import { jsonText, paragraphs, print, printWrapped } from '../text.ts'
 import { reportedIncidents, reportLines, surveyLines } from './report.ts'
 import { parseSubject, type Subject } from './subject.ts'
 import { inquire, suffixMatches } from './suffix.ts'
@@ -52,15 +52,15 @@ export const why: Command = command(
         }),
       ])
     } else {
-      const lines = paragraphs([notice, reportLines(subject, survey, found)])
-      print(output, output.isTTY === true ? wrapped(lines.join('\n'), widthOf(output), 2) : lines)
+      printWrapped(output, paragraphs([notice, reportLines(subject, survey, found)]))
     }
     return survey.accounts.length > 0 ? 'passed' : 'unreached'
   },
 )
 
 function subjectOf(text: string | undefined): Subject {
-  if (text === undefined) throw new UsageError('needs a name or an address, and then a seed, such as api-3 10.0.0.1')
+  if (text === undefined)
+    throw new UsageError('Give a member’s name or address, and then a seed, such as api-3 10.0.0.1.')
   const subject = withoutWholeKeys(text) === text ? parseSubject(text) : undefined
   if (subject === undefined) throw new UsageError(`${escaped(text)}: is neither a member’s name nor an IP address`)
   return subject
