@@ -84,7 +84,7 @@ describe('why', () => {
     const [{ status, output }, unknown] = [await why('1'), await why('9')]
     expect([status, output]).toEqual([
       unknown.status,
-      expect.stringMatching(/2 names end with it.*\n {2}api-1\n {2}web-1\n/),
+      expect.stringMatching(/2 names end with it\.\nGive .*\n {2}api-1\n {2}web-1\n/),
     ])
     expect(await json('1')).toMatchObject({ known: false, cause: null, candidates: ['api-1', 'web-1'] })
     expect(Object.keys(await json('9'))).toEqual(['cause', 'incidents', 'fits', 'known', 'remembersMs'])

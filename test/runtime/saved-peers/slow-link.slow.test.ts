@@ -26,7 +26,7 @@ it.each([5, 40, 50, 60, 75, 90, 110, 130, 200, 300])(
     sim.restart(FIRST)
     await sim.run(20_000)
     const warnings = []
-    sim.on('warning', (host, { message }) => void (host === SECOND && warnings.push(message)))
+    sim.on('warning', (host, { message }) => host === SECOND && warnings.push(message))
     sim.restart(SECOND)
     await sim.run(5000)
     expect(sim.cluster(SECOND).size).toBe(2)
