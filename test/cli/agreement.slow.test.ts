@@ -111,7 +111,7 @@ describe('members', () => {
   const rowsOf = ({ output }, name) => output.split('\n').filter((line) => line.startsWith(name))
 
   it.each([
-    ['crashed', 'port-closed'],
+    ['crashed', 'killed or firewalled'],
     ['vanished', 'no-reply'],
   ])('shows a member that has %s once, and why calls it no member', async (state, cause) => {
     await using operator = await Operator.beside({ state })
@@ -123,9 +123,9 @@ describe('members', () => {
   it('says who has removed a member that still runs', async () => {
     await using operator = await Operator.beside({ state: 'split' })
     const removedBy = [PEER, SEED]
-    expect(rowsOf(await operator.run(['members']), THIRD)).toEqual([
-      expect.stringContaining(`still runs; removed by ${removedBy.join(' and ')}`),
-    ])
+    const run = await operator.run(['members'])
+    expect(rowsOf(run, THIRD)).toHaveLength(1)
+    expect(run.text).toMatch(new RegExp(`${THIRD} .* ago cut-off still runs; removed by ${removedBy.join(' and ')}`))
     const { removals } = JSON.parse((await operator.run(['members', '--json'])).output)
     expect(removals).toMatchObject([{ name: THIRD, removedBy }])
   })

@@ -129,7 +129,7 @@ it('watch shows the changed field within 80 columns, and whole members as JSON',
   }
   for (const run of runs) run.interrupt()
   await Promise.all(runs.map(({ ended }) => ended))
-  expect(piped.output).toMatch(/update +api-7d9f8c6b5-x2k4p {2}127\.0\.0\.1:\d+ {2}load\.cpu: [\d.]+ → \d+\n/)
+  expect(piped.output).toMatch(/update +api-7d9f8c6b5-x2k4p +127\.0\.0\.1:\d+ {2}load\.cpu: [\d.]+ → \d+\n/)
   expect(table.output).toMatch(/update +api-7d9f8c6b5-x2k4p {2}load\.cpu: [\d.]+ → \d+/)
   const event = JSON.parse(json.output.split('\n')[0])
   expect(Object.keys(event)).toEqual(['at', 'type', 'member', 'previous'])
