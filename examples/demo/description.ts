@@ -1,18 +1,19 @@
 /** What a process saw, in words. */
-import type { Report } from './messages.ts'
 import type { Told } from './watch.ts'
 
-export function describeReport(report: Report): string {
-  if (report.type === 'started') return `started at ${report.address}, instance ${shortLife(report.instance)}`
-  const { event } = report
-  return `${event.type.padEnd(7)}  ${event.member.name.padEnd(4)}  ${describeEvent(event)}`
+export function eventLine(type: string, name: string, details: string): string {
+  return `${type.padEnd(7)}  ${name.padEnd(4)}  ${details}`
 }
 
-function describeEvent(event: Told): string {
+export function describeEvent(event: Told): string {
+  return eventLine(event.type, event.member.name, detailsOf(event))
+}
+
+function detailsOf(event: Told): string {
   const { member } = event
   switch (event.type) {
     case 'join':
-      return `${member.metadata.status}, instance ${shortLife(member.instance)}`
+      return `at ${member.address}`
     case 'update':
       return `${statusOf(event.previous)} -> ${statusOf(member)}`
     case 'leave':
@@ -30,9 +31,4 @@ function describeEvent(event: Told): string {
 
 function statusOf({ metadata, busy }: Told['member']): string {
   return busy === true ? `${metadata.status} (busy)` : metadata.status
-}
-
-/** Long enough to tell a few lives apart. */
-function shortLife(instance: string): string {
-  return instance.slice(0, 6)
 }

@@ -9,8 +9,10 @@ export interface Status {
 /** From a service to the demo. */
 export type Report =
   | { readonly type: 'started'; readonly address: string; readonly instance: string }
-  /** An event that the service saw, and the names in its list after it. */
-  | { readonly type: 'saw'; readonly event: ClusterEvent<Status>; readonly members: readonly string[] }
+  | { readonly type: 'saw'; readonly event: ClusterEvent<Status> }
+  | { readonly type: 'warned'; readonly message: string }
+  /** The reply to the order `keys`. */
+  | { readonly type: 'keys-changed' }
 
 /** From the demo to a service. */
 export type Order =

@@ -1,7 +1,7 @@
 /** The demo's processes: starts them, forwards their reports, ends them. */
 import { fork, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
+import { on, once } from 'node:events'
 import { extname } from 'node:path'
 import type { Order, Report } from './messages.ts'
 
@@ -15,10 +15,9 @@ export interface Started {
 }
 
 export interface ProcessHandlers {
-  readonly forked: (name: string, pid: number | undefined) => void
   readonly reported: (name: string, report: Report) => void
-  /** `wanted` is false if the demo did not ask the process to end. */
-  readonly ended: (name: string, how: string, wanted: boolean) => void
+  /** A process has ended, although the demo did not ask it to. */
+  readonly crashed: (error: Error) => void
 }
 
 interface Running {
@@ -28,8 +27,8 @@ interface Running {
 }
 
 export class Processes {
-  /** The key that all processes start with, as base64. */
-  readonly key: string = randomBytes(32).toString('base64')
+  /** The key that a process starts with, as base64. */
+  #key = randomBytes(32).toString('base64')
   readonly #handlers: ProcessHandlers
   /** The running processes. Key: name. Bound: the demo's services. */
   readonly #running = new Map<string, Running>()
@@ -38,8 +37,8 @@ export class Processes {
     this.#handlers = handlers
   }
 
-  get names(): readonly string[] {
-    return [...this.#running.keys()]
+  get pids(): readonly (readonly [name: string, pid: number | undefined])[] {
+    return [...this.#running].map(([name, { child }]) => [name, child.pid])
   }
 
   /** Resolves when the service reports that its cluster has started; rejects if its process ends first. */
@@ -62,11 +61,10 @@ export class Processes {
   }
 
   #fork(name: string, seeds: readonly string[], env: NodeJS.ProcessEnv = {}): ChildProcess {
-    return fork(SERVICE, [name, ...seeds], { env: { ...process.env, ...env, ROLLCALL_DEMO_KEY: this.key } })
+    return fork(SERVICE, [name, ...seeds], { env: { ...process.env, ...env, ROLLCALL_DEMO_KEY: this.#key } })
   }
 
   #run(name: string, child: ChildProcess): Promise<Started> {
-    this.#handlers.forked(name, child.pid)
     const started = new Promise<Started>((resolve, reject) => {
       child.on('message', (message) => {
         const report = message as Report
@@ -78,8 +76,9 @@ export class Processes {
         const how = signal === null ? `with exit code ${code}` : `by ${signal}`
         const wanted = this.#running.get(name)?.mayEnd ?? true
         this.#running.delete(name)
-        reject(new Error(`${name} ended ${how}`))
-        this.#handlers.ended(name, how, wanted)
+        const error = new Error(`${name} ended ${how}`)
+        reject(error)
+        if (!wanted) this.#handlers.crashed(error)
       })
     })
     this.#running.set(name, { child, started, mayEnd: false })
@@ -93,6 +92,20 @@ export class Processes {
 
   order(name: string, order: Order): void {
     this.#get(name).child.send(order)
+  }
+
+  /** Every process takes each step before any takes the next. `pause` is awaited after each. */
+  async rotateKey(names: readonly string[], key: string, pause: () => Promise<void>): Promise<void> {
+    for (const step of ['add', 'use', 'remove'] as const) {
+      await Promise.all(names.map((name) => this.#changeKeys(name, { type: 'keys', step, key: step === 'remove' ? this.#key : key })))
+      await pause()
+    }
+    this.#key = key
+  }
+
+  async #changeKeys(name: string, order: Order): Promise<void> {
+    this.order(name, order)
+    for await (const [report] of on(this.#get(name).child, 'message')) if ((report as Report).type === 'keys-changed') return
   }
 
   /** Orders a process to end, and waits until it has. */
@@ -114,7 +127,7 @@ export class Processes {
   }
 
   killAll(): void {
-    for (const name of this.names) void this.kill(name)
+    for (const name of this.#running.keys()) void this.kill(name)
   }
 
   #get(name: string): Running {

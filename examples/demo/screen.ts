@@ -9,16 +9,14 @@ export interface Output {
 
 const WIDEST = 80
 const NARROWEST = 40
-/** The column at which the text of a line begins, after the time and the name. */
-const MARGIN = 15
+/** The column at which the text of a line begins, after the time or the mark. */
+const MARGIN = 10
 
-const COLOURS: Readonly<Record<string, number>> = { api: 36, web: 35, jobs: 33, mail: 34, auth: 32, demo: 2 }
 const [BOLD, DIM, RED, GREEN] = [1, 2, 31, 32]
 
 export class Screen {
   readonly #output: Output
   readonly #coloured: boolean
-  readonly #begunAt = performance.now()
 
   constructor(output: Output, env: Readonly<Record<string, string | undefined>>) {
     this.#output = output
@@ -34,30 +32,17 @@ export class Screen {
     for (const line of this.#wrap(text, 0)) this.#print(line)
   }
 
-  gap(): void {
+  happened(atMs: number, text: string): void {
+    this.#entry(this.#paint(seconds(atMs).padStart(8), DIM), text)
+  }
+
+  verdict(good: boolean, text: string): void {
+    this.#entry(`       ${good ? this.#paint('✓', GREEN) : this.#paint('✗', RED)}`, text)
+  }
+
+  conclusion(good: boolean, text: string): void {
     this.#print('')
-  }
-
-  /** Prints that something happened: when, who reports it, and what. */
-  happened(who: string, text: string): void {
-    const time = seconds(performance.now() - this.#begunAt).padStart(8)
-    this.#entry(`${this.#paint(time, DIM)} ${this.#name(who)}`, text)
-  }
-
-  verdict(good: boolean, who: string, text: string): void {
-    const mark = good ? this.#paint('✓', GREEN) : this.#paint('✗', RED)
-    this.#entry(`       ${mark} ${this.#name(who)}`, text)
-  }
-
-  /** Prints a line of the summary. */
-  scene(state: 'seen' | 'failed' | 'not run', name: string, text: string): void {
-    const mark = { seen: this.#paint('✓', GREEN), failed: this.#paint('✗', RED), 'not run': '-' }[state]
-    this.#print(`${mark} ${name.padEnd(8)}  ${text}`)
-  }
-
-  conclusion(good: boolean, sentences: readonly string[]): void {
-    const lines = sentences.flatMap((sentence) => this.#wrap(sentence, 0))
-    for (const line of lines) this.#print(this.#paint(line, BOLD, good ? GREEN : RED))
+    for (const line of this.#wrap(text, 0)) this.#print(this.#paint(line, BOLD, good ? GREEN : RED))
   }
 
   /** A terminal that does not know its width says 0. */
@@ -68,12 +53,8 @@ export class Screen {
   /** `start` fills the margin of the first line. Text that does not fit continues below, indented by the margin. */
   #entry(start: string, text: string): void {
     const [first = '', ...others] = this.#wrap(text, MARGIN)
-    this.#print(`${start} ${first}`)
+    this.#print(`${start}  ${first}`)
     for (const line of others) this.#print(' '.repeat(MARGIN) + line)
-  }
-
-  #name(who: string): string {
-    return this.#paint(who.padEnd(5), COLOURS[who] ?? 0)
   }
 
   #paint(text: string, ...codes: readonly number[]): string {

@@ -1,18 +1,19 @@
 /** The settings of the demo, read from environment variables: see `../demo.ts`. */
 
-export const SCENE_NAMES = ['join', 'metadata', 'pause', 'restart', 'leave', 'keys', 'busy', 'kill'] as const
+export const SCENE_NAMES = ['join', 'metadata', 'pause', 'busy', 'keys', 'restart', 'leave', 'kill', 'partition'] as const
 
 export type SceneName = (typeof SCENE_NAMES)[number]
 
 export interface DemoSettings {
   /** The scene that is to go wrong, to test the demo. */
   readonly sabotaged: SceneName | undefined
-  /** How long each act of a scene may take. */
+  /** How long each scene waits for its events, once its action is done. */
   readonly limitsMs: Readonly<Record<SceneName, number>>
 }
 
-/** A killed member is found failed after at most 4 probe rounds of 1 s, a probe of 1 s and 2 s of suspicion; the rest is slack. */
-const LIMITS_MS: Readonly<Record<SceneName, number>> = { join: 8000, metadata: 4000, pause: 6000, restart: 6000, leave: 4000, keys: 5000, busy: 8000, kill: 14_000 }
+/** A scene ends as soon as all is seen, so only a failure takes this long. */
+const LIMIT_MS = 30_000
+const LIMITS_MS = Object.fromEntries(SCENE_NAMES.map((name) => [name, LIMIT_MS])) as DemoSettings['limitsMs']
 
 /** Throws an error whose message says what is wrong. */
 export function readSettings(env: Readonly<Record<string, string | undefined>>): DemoSettings {

@@ -6,7 +6,7 @@ import { duration } from './screen.ts'
 export type Told = ClusterEvent<Status>
 
 export interface Sight {
-  /** `web join`: the end of a sentence that begins with `api saw` or `api did not see`. */
+  /** `web join`: the end of a sentence that begins with `api did not see`. */
   readonly what: string
   readonly isIt: (event: Told) => boolean
 }
@@ -25,65 +25,54 @@ export interface Outcome {
   readonly unseen: readonly Sight[]
   /** What was seen although it must not be. */
   readonly seenAmiss: Sight | undefined
-  readonly sights: readonly Sight[]
-  /** When all was seen, or how long was waited in vain: milliseconds since the start of the wait. */
-  readonly afterMs: number
+  /** The limit of the wait. */
+  readonly limitMs: number
 }
 
 export class Watch {
   /** Resolves when all outcomes are known: one per expectation, in the order given. */
   readonly outcomes: Promise<readonly Outcome[]>
   readonly #expectations: readonly Expectation[]
-  readonly #begunAt = performance.now()
-  readonly #timer: NodeJS.Timeout
   /** What has not been seen yet. Key: observer. Bound: the expectations, one per observer. */
   readonly #unseen = new Map<string, readonly Sight[]>()
   /** Key: observer. Bound: the same. */
-  readonly #doneAtMs = new Map<string, number>()
-  /** Key: observer. Bound: the same. */
   readonly #seenAmiss = new Map<string, Sight>()
-  #over = false
+  #timer: NodeJS.Timeout | undefined
+  #limitMs = 0
   #resolve!: (outcomes: readonly Outcome[]) => void
 
-  constructor(expectations: readonly Expectation[], limitMs: number) {
+  /** Events count from now on. There is no time limit until {@link Watch.limit} sets one. */
+  constructor(expectations: readonly Expectation[]) {
     this.#expectations = expectations
     for (const { observer, sights } of expectations) this.#unseen.set(observer, sights)
     this.outcomes = new Promise((resolve) => (this.#resolve = resolve))
-    this.#timer = setTimeout(() => this.end(), limitMs)
   }
 
-  get over(): boolean {
-    return this.#over
+  limit(ms: number): void {
+    this.#limitMs = ms
+    if (this.#unseen.size > 0) this.#timer = setTimeout(() => this.end(), ms)
   }
 
-  told(observer: string, event: Told): void {
+  /** Returns whether the event was awaited, or must not happen. */
+  told(observer: string, event: Told): boolean {
     const waitedFor = this.#unseen.get(observer)
-    if (waitedFor === undefined || this.#doneAtMs.has(observer)) return
+    if (waitedFor === undefined) return false
     const amiss = this.#expectations.find((expectation) => expectation.observer === observer)?.never
-    if (amiss?.isIt(event)) this.#seenAmiss.set(observer, amiss)
+    const isAmiss = amiss?.isIt(event) === true
+    if (isAmiss) this.#seenAmiss.set(observer, amiss)
     const unseen = waitedFor.filter((sight) => !sight.isIt(event))
-    this.#unseen.set(observer, unseen)
-    if (unseen.length > 0) return
-    this.#doneAtMs.set(observer, this.#elapsedMs)
-    if (this.#doneAtMs.size === this.#expectations.length) this.end()
+    if (unseen.length > 0) this.#unseen.set(observer, unseen)
+    else this.#unseen.delete(observer)
+    if (this.#unseen.size === 0) this.end()
+    return isAmiss || unseen.length < waitedFor.length
   }
 
   /** Ends the wait for whatever has not been seen by now. */
   end(): void {
     clearTimeout(this.#timer)
-    this.#over = true
-    this.#resolve(this.outcomesSoFar())
-  }
-
-  outcomesSoFar(): readonly Outcome[] {
-    return this.#expectations.map(({ observer, sights }) => {
-      const unseen = this.#unseen.get(observer) ?? []
-      return { observer, unseen, seenAmiss: this.#seenAmiss.get(observer), sights, afterMs: this.#doneAtMs.get(observer) ?? this.#elapsedMs }
-    })
-  }
-
-  get #elapsedMs(): number {
-    return performance.now() - this.#begunAt
+    this.#resolve(this.#expectations.map(({ observer }) => {
+      return { observer, unseen: this.#unseen.get(observer) ?? [], seenAmiss: this.#seenAmiss.get(observer), limitMs: this.#limitMs }
+    }))
   }
 }
 
@@ -91,11 +80,10 @@ export function isGood({ unseen, seenAmiss }: Outcome): boolean {
   return unseen.length === 0 && seenAmiss === undefined
 }
 
-/** Such as `api did not see web join within 0.50 s`, without the first word. */
-export function verdict({ unseen, seenAmiss, sights, afterMs }: Outcome): string {
+/** Of an outcome that is not good. Such as `api did not see web join within 500 ms`, without the first word. */
+export function verdict({ unseen, seenAmiss, limitMs }: Outcome): string {
   if (seenAmiss !== undefined) return `SAW ${seenAmiss.what}, which must not happen`
-  if (unseen.length === 0) return `saw ${listed(sights)}, after ${duration(afterMs)}`
-  return `did not see ${listed(unseen)} within ${duration(afterMs)}`
+  return `did not see ${listed(unseen)} within ${duration(limitMs)}`
 }
 
 /** Such as `web, mail and auth join` if all do the same. */

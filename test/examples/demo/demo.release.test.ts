@@ -8,35 +8,43 @@ import { isRunning, LONGEST_MS, pidsIn, runDemo } from './run.ts'
  */
 const LIMIT = { timeout: 3 * LONGEST_MS, retry: 2 }
 
+/** `npm run demo` announces three scripts first, in four lines each. */
+const LINES_OF_NPM = 12
+
 describe.concurrent('The demo', () => {
-  it('plays eight scenes and shows that every process saw everything', LIMIT, async () => {
+  it('shows one member’s view of nine scenes in 80 lines, and ends with a simulated partition', LIMIT, async () => {
     const { exitCode, output, errors } = await runDemo()
-    expect(errors).toBe('')
-    const headings = [...output.matchAll(/^── (\d of \d: \w+|summary) ─+$/gm)].map((match) => match[1])
-    expect(headings).toEqual([...SCENE_NAMES.map((name, index) => `${index + 1} of 8: ${name}`), 'summary'])
-    expect(output.match(/✗/)).toBeNull()
-    for (const scene of SCENE_NAMES) expect(output).toMatch(new RegExp(`^✓ ${scene} `, 'm'))
-    expect(output.split('\n').filter((line) => line.length > 80)).toEqual([])
-    const unwrapped = output.replaceAll(/\n {15}/g, ' ')
-    const seen = [...unwrapped.matchAll(/✓ (api|web|jobs|mail|auth) +saw (.*), after/g)].map(([, who, what]) => `${who}: ${what}`)
-    const byAllBut = (name: string, what: string): readonly string[] =>
-      ['api', 'web', 'jobs', 'mail', 'auth'].filter((other) => other !== name).map((observer) => `${observer}: ${what}`)
-    expect(seen).toEqual([
-      'api: web, jobs, mail and auth join', 'web: api, jobs, mail and auth join', 'jobs: api, web, mail and auth join',
-      'mail: api, web, jobs and auth join', 'auth: api, web, jobs and mail join',
-      ...byAllBut('jobs', 'jobs become draining'),
-      ...byAllBut('mail', 'mail become awake'),
-      ...byAllBut('auth', 'auth leave (replaced) and a new instance of auth join'), 'auth: api, web, jobs and mail join',
-      ...byAllBut('web', 'web leave (left)'),
-      ...byAllBut('web', 'a new instance of web join'), 'web: api, jobs, mail and auth join',
-      ...byAllBut('api', 'api become rotated'),
-      ...byAllBut('web', 'web become busy and web become done'),
-      ...byAllBut('jobs', 'jobs leave (failed)'),
+    expect([exitCode, errors], output).toEqual([0, ''])
+    const lines = output.trimEnd().split('\n')
+    expect(lines.length).toBeLessThanOrEqual(80 - LINES_OF_NPM)
+    expect(lines.filter((line) => line.length > 80)).toEqual([])
+    const scenes = output.split(/^── \d of 9: /m).slice(1)
+    expect(scenes.map((text) => [text.split(' ')[0], text.match(/[✓✗]/g)])).toEqual(
+      SCENE_NAMES.map((name) => [name, ['✓']]),
+    )
+    const changes = scenes.map((text) =>
+      [...text.matchAll(/ s {2}(join|leave|update) +(\w+)/g)]
+        .map(([, type, name]) => `${type} ${name}`)
+        .sort()
+        .join(', '),
+    )
+    expect(changes).toEqual([
+      'join auth, join jobs, join mail, join web',
+      'update jobs',
+      'update mail',
+      'update web, update web',
+      'update mail',
+      'join auth, leave auth',
+      'leave web',
+      'leave jobs',
+      'join auth, join mail, leave auth, leave mail',
     ])
-    expect(output).not.toMatch(/leave +mail/)
-    expect(output).toMatch(/^In the list of api at the end: api, auth, mail, web\.$/m)
-    expect(output.trimEnd().split('\n').at(-1)).toBe('Every process saw everything.')
-    expect(exitCode).toBe(0)
+    expect(lines.at(-1)).toMatch(/^All 9 scenes passed\./)
+  })
+
+  it('passes although a process takes longer to start than a scene may wait', LIMIT, async () => {
+    const { exitCode, output, errors } = await runDemo({ loadMs: 5000, limitsMs: 'join=4000,restart=4000' })
+    expect([exitCode, errors], output).toEqual([0, ''])
   })
 
   it('leaves no process behind, and colours nothing where no terminal is', LIMIT, async () => {

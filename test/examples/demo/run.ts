@@ -1,14 +1,10 @@
 /** Runs the built demo as users do, in a process of its own, to its end. */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
-import { SCENE_NAMES } from '../../../examples/demo/settings.ts'
 import { ROOT } from '../../repository.ts'
 
 /** More than a demo takes on a very busy machine; later it is killed, and has no exit code. */
 export const LONGEST_MS = 120_000
-
-/** What is tested is that everything is seen, not how soon. */
-const PATIENT = SCENE_NAMES.map((name) => `${name}=60000`).join()
 
 export interface Run {
   /** Undefined where a signal ended it. */
@@ -29,18 +25,25 @@ export interface DemoOptions {
   readonly sabotage?: string
   /** Such as `kill=500`, for a scene that is not to have much time. */
   readonly limitsMs?: string
+  /** How long each service takes to load, as on a slow machine. */
+  readonly loadMs?: number
 }
 
-export async function runDemo({ sabotage = '', limitsMs = '' }: DemoOptions = {}): Promise<Run> {
+export async function runDemo({ sabotage = '', limitsMs = '', loadMs }: DemoOptions = {}): Promise<Run> {
   if (running < AT_ONCE) running++
   else await new Promise<void>((resolve) => waiting.push(resolve))
   try {
-    return await runNow({ ROLLCALL_DEMO_SABOTAGE: sabotage, ROLLCALL_DEMO_LIMITS_MS: `${PATIENT},${limitsMs}` })
+    return await runNow({ ROLLCALL_DEMO_SABOTAGE: sabotage, ROLLCALL_DEMO_LIMITS_MS: limitsMs, ...(loadMs !== undefined && slowLoad(loadMs)) })
   } finally {
     const next = waiting.shift()
     if (next === undefined) running--
     else next()
   }
+}
+
+function slowLoad(ms: number): Readonly<Record<string, string>> {
+  const code = `if (process.send) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${ms})`
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` }
 }
 
 function runNow(env: Readonly<Record<string, string>>): Promise<Run> {
@@ -54,9 +57,9 @@ function runNow(env: Readonly<Record<string, string>>): Promise<Run> {
   })
 }
 
-/** The processes that the demo says it has started. */
+/** The processes that the demo names after a failure. */
 export function pidsIn(output: string): readonly number[] {
-  return [...output.matchAll(/\(pid (\d+)\)/g)].map((match) => Number(match[1]))
+  return [...output.matchAll(/\b[a-z]+=(\d+)/g)].map((match) => Number(match[1]))
 }
 
 export function isRunning(pid: number): boolean {

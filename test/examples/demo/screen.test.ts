@@ -12,11 +12,10 @@ function printed(terminal: Terminal, env: Readonly<Record<string, string>> = {})
   const screen = new Screen({ ...terminal, write: (part: string) => (text += part) }, env)
   screen.heading('1 of 6: join')
   for (const scene of SCENES) screen.paragraph(scene.text)
-  screen.happened('demo', LONG)
-  screen.verdict(true, 'api', LONG)
-  screen.verdict(false, 'jobs', LONG)
-  screen.scene('seen', 'metadata', '2 of 2 checks good, the slowest after 14.00 s')
-  screen.conclusion(false, ['FAILED in scene "kill".', LONG])
+  screen.happened(1500, LONG)
+  screen.verdict(true, LONG)
+  screen.verdict(false, LONG)
+  screen.conclusion(false, LONG)
   return text.trimEnd().split('\n')
 }
 
@@ -32,9 +31,9 @@ describe('The screen of the demo', () => {
     expect([{ columns: 200 }, { columns: 0 }, {}].map((terminal) => widest(printed(terminal)))).toEqual([80, 80, 80])
   })
 
-  it('goes on below the text where a line does not fit, not below the time and the name', () => {
+  it('goes on below the text where a line does not fit, not below the time', () => {
     const lines = printed({ columns: 60 })
-    const first = lines.findIndex((line) => line.includes('demo  waits'))
+    const first = lines.findIndex((line) => line.includes('1.50 s  waits'))
     expect(lines[first]?.indexOf('waits')).toBe(lines[first + 1]?.search(/\S/))
   })
 

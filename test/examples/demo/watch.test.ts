@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { isGood, verdict, Watch, type Expectation, type Outcome, type Sight, type Told } from '../../../examples/demo/watch.ts'
 
 function told(type: 'join' | 'suspect', name: string): Told {
@@ -11,7 +11,7 @@ function sight(type: string, name: string): Sight {
 }
 
 async function outcomeOf(expectation: Omit<Expectation, 'observer'>, ...events: readonly Told[]): Promise<Outcome> {
-  const watch = new Watch([{ observer: 'a', ...expectation }], 60_000)
+  const watch = new Watch([{ observer: 'a', ...expectation }])
   for (const event of events) watch.told('a', event)
   watch.end()
   return (await watch.outcomes)[0] as Outcome
@@ -20,12 +20,27 @@ async function outcomeOf(expectation: Omit<Expectation, 'observer'>, ...events: 
 const words = (outcome: Outcome): string => verdict(outcome).replace(/ (?:after|within) .*/, '')
 
 describe('What a process of the demo saw', () => {
-  it('is good where it was everything expected, in whatever order, and said in few words where all did the same', async () => {
-    const sights = [sight('join', 'b'), sight('join', 'c'), sight('join', 'd')]
-    const all = await outcomeOf({ sights }, told('join', 'd'), told('join', 'c'), told('join', 'b'))
-    expect([isGood(all), words(all)]).toEqual([true, 'saw b, c and d join,'])
-    const mixed = await outcomeOf({ sights: [sight('join', 'b'), sight('suspect', 'c')] }, told('suspect', 'c'), told('join', 'b'))
-    expect(words(mixed)).toBe('saw b join and c suspect,')
+  it('is good where it was everything expected, in whatever order', async () => {
+    const sights = [sight('join', 'b'), sight('join', 'c'), sight('suspect', 'd')]
+    expect(isGood(await outcomeOf({ sights }, told('suspect', 'd'), told('join', 'c'), told('join', 'b')))).toBe(true)
+  })
+
+  it('has no time limit while the processes start, and then the whole limit', async () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const watch = new Watch(['early', 'late', 'blind'].map((observer) => ({ observer, sights: [sight('join', 'b')] })))
+    watch.told('early', told('join', 'b'))
+    vi.advanceTimersByTime(100_000)
+    watch.limit(1000)
+    vi.advanceTimersByTime(999)
+    watch.told('late', told('join', 'b'))
+    vi.advanceTimersByTime(1)
+    expect((await watch.outcomes).map(isGood)).toEqual([true, true, false])
+  })
+
+  it('is printed only the first time, and only if it is expected', () => {
+    const watch = new Watch([{ observer: 'a', sights: [sight('join', 'b'), sight('join', 'c')] }])
+    expect([told('suspect', 'b'), told('join', 'b'), told('join', 'b')].map((event) => watch.told('a', event))).toEqual([false, true, false])
   })
 
   it('is not good where something is missing, and says what', async () => {
