@@ -1,16 +1,16 @@
-/** Simulates a partition: what each member sees meanwhile, and after it. Run it with `node dist/examples/partition.js`. */
+/** Simulates a partition: what two members list meanwhile, and after it. Run it with `node dist/examples/partition.js`. */
 // #region partition
 import { Simulation } from 'rollcall/sim'
 
-const sim = new Simulation({ seed: 1, members: 5 })
-const lists = () => sim.running.map((name) => `${name} sees ${sim.cluster(name).members().map((member) => member.name).join(' ')}`)
+const sim = new Simulation({ seed: 1, members: 5 }) // named m0 to m4
+const list = (name = 'm0') => sim.cluster(name).members().map((member) => member.name).join(' ')
+await sim.runUntil(() => sim.converged()) // until each member lists all the others
 
-await sim.run(10_000) // milliseconds of virtual time
-sim.partition(['m0', 'm1']) // all others are on the other side
-await sim.run(30_000)
-console.log('apart:', lists())
+sim.partition(['m0', 'm1']) // the rest is on the other side
+await sim.run(30_000) // milliseconds of virtual time
+console.log('apart:', list('m0'), '|', list('m4'))
 
 sim.heal()
-await sim.run(10_000)
-console.log('together:', lists())
+await sim.runUntil(() => sim.converged())
+console.log('together:', list('m0'))
 // #endregion

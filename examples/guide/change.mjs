@@ -5,9 +5,7 @@ const targets = ['a.example', 'b.example']
 const watch = (share) => console.log('watching', share)
 const cluster = new Cluster({ name: 'worker', host: '127.0.0.1', port: 0, metadata: { ready: false } })
 
-// #region print
 cluster.on('change', (members) => console.log(members.map((member) => member.name)))
-// #endregion
 
 // #region share
 cluster.on('change', (members) => {

@@ -10,7 +10,7 @@ test('a peer joins and leaves', async () => {
   await api.start()
   await using worker = new Cluster({ ...local, name: 'worker', seeds: [api.self.address] })
   await worker.start()
-  await api.waitFor('worker') // a seed lists a newcomer just after its start()
+  await api.waitFor('worker') // api lists it a moment after worker.start() has resolved
 
   await worker.leave()
   await api.waitFor((members) => members.length === 1)
@@ -19,12 +19,12 @@ test('a peer joins and leaves', async () => {
 
 test('a partition removes the other side', async () => {
   await using sim = new Simulation({ seed: 1, members: 3 })
-  await sim.runUntil(() => sim.converged())
+  await sim.runUntil(() => sim.converged()) // until each member lists all the others
   const left = new Set()
   sim.cluster('m0').on('leave', ({ name }) => left.add(name))
 
   sim.partition(['m2'])
-  await sim.runUntil(() => sim.converged({ perSide: true })) // plain converged() is still true here
+  await sim.runUntil(() => sim.converged({ perSide: true })) // until each side lists only itself
   expect(left).toEqual(new Set(['m2']))
 
   sim.heal()

@@ -1,4 +1,4 @@
-/** The README's install commands with the current package managers, in a project that has the current test tools. */
+/** The manual's install commands with the current package managers, in a project that has the current test tools. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -11,6 +11,7 @@ import { TYPED_SCENARIOS, USE_OF_ARBITRARIES } from './programs.ts'
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 3 * LIMIT_MS })
 
 const readme = read('README.md')
+const manual = readme + read('src/docs/deployment.md')
 const { 'fast-check': fastCheck, vitest, vite, typescript } = CURRENT
 const FILES = {
   'package.json': JSON.stringify({
@@ -42,7 +43,7 @@ describe.runIf(process.platform === 'linux')('With the current tools', () => {
   async function installed(name, manager, files) {
     for (const [path, text] of Object.entries(files)) parent.write(`${name}/${path}`, text)
     const shell = (script) => output(join(parent.folder, name), 'env', ...environment, 'sh', '-ec', script)
-    const [command] = new RegExp(`\\b${manager} (?:add|install) [^\\n\`]*\\.tgz`).exec(readme)
+    const [command] = new RegExp(`\\b${manager} (?:add|install) [^\\n\`]*\\.tgz`).exec(manual)
     await shell(`unset CI; ${command}`)
     return shell
   }

@@ -2,9 +2,11 @@
  * The manual's programs run and print what the pages show.
  * `npm run record` rewrites the outputs.
  */
+import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
 import { PAGES } from './pages.ts'
@@ -46,6 +48,25 @@ it.skipIf(process.platform === 'win32')(
 describe.skipIf(process.platform === 'win32')('The services in the READMEs', () => {
   it('see each other from two terminals, as the front page shows', RETRY, async () => {
     await expectTwoTerminals(read('README.md'), join(ROOT, 'dist/examples/member.js'))
+  })
+
+  it('are explained by rollcall why after a kill, as the front page shows', RETRY, async () => {
+    const [seedPort, port] = [await freePort(), await freePort()]
+    const [member, seed] = [join(ROOT, 'dist/examples/member.js'), `127.0.0.1:${seedPort}`]
+    await using first = new Terminal(member, ['api-1', `${seedPort}`])
+    await first.hasPrinted('api-1 is running')
+    await using killed = new Terminal(member, ['api-2', `${port}`, seed])
+    await first.hasPrinted('join api-2')
+    await killed.end('SIGKILL')
+    await first.hasPrinted('leave api-2 failed')
+    await using restarted = new Terminal(member, ['api-2', `${port}`, seed])
+    await Promise.all([restarted.hasPrinted('api-2 is running'), first.hasPrinted(/failed\njoin api-2/)])
+
+    const program = join(ROOT, JSON.parse(read('package.json')).bin.rollcall)
+    const { stdout } = await promisify(execFile)(process.execPath, [program, 'why', 'api-2', seed])
+    const [, shown] = /rollcall why api-2 .*\n([^]*?)```/.exec(read('README.md'))
+    const withoutTimes = (text) => text.replaceAll(/[\d.]+ m?s\b/g, 'a moment')
+    expect(withoutTimes(stdout)).toBe(withoutTimes(shown))
   })
 
   it('end in order when they are told to', async () => {
