@@ -19,7 +19,15 @@ export interface Break {
 export const BROKEN_EXAMPLES: readonly Break[] = []
 
 /** `contract.release.test.ts` runs them. */
-export const BROKEN_CONTRACT: readonly Break[] = []
+export const BROKEN_CONTRACT: readonly Break[] = [
+  // Its stand-in for a full heap never grows, so it would never use up that share.
+  {
+    step: '1/64 of that limit',
+    file: 'test/contract/delivery.ts',
+    before: 'limitBytes: 64 * MIB',
+    now: 'limitBytes: 0',
+  },
+]
 
 /** Edits a copy of the last release's files. */
 export function applySteps(root: string, breaks: readonly Break[]): void {

@@ -9,10 +9,10 @@ const PATIENT = { probeIntervalMs: 1000, probeTimeoutMs: 500, suspicionFactor: 2
 const LONG = { timeoutMs: 30_000 }
 const SHORT = { timeoutMs: 300 }
 
-/** It has the least budget, 32 MiB, and no memory for more than a few pending calls. */
+/** It has the least budget, 32 MiB, and no memory for more than a few pending calls: a share of any limit counts as free. */
 const SMALL_PROCESS = {
   memoryLimits: () => ({ heapBytes: 64 * MIB, containerBytes: Infinity }),
-  heap: () => ({ usedBytes: 64 * MIB, limitBytes: 64 * MIB, totalBytes: 64 * MIB }),
+  heap: () => ({ usedBytes: 64 * MIB, limitBytes: 0, totalBytes: 64 * MIB }),
 }
 
 /** Together they exceed the queue of such a receiver. */
