@@ -9,6 +9,7 @@ import { HealMessages } from './heal-messages.ts'
 const SHARES = {
   fault: 3,
   lease: 3,
+  task: 2,
   stall: 2,
   gap: 2,
   /** An `ask()` that failed. */

@@ -1,4 +1,5 @@
 /** What the rules of `untested.ts` judge. It is plain data, since it crosses between threads and is saved with the result of a swarm. */
+import type { TaskProgress } from '../kernel/task-record.ts'
 import type { SearchFault } from '../scenario/constraints.ts'
 import type { PayloadOutcomes } from './payload-outcomes.ts'
 
@@ -21,6 +22,14 @@ export interface Tested {
   readonly programs?: ProgramActivity | undefined
   /** Undefined without the `call` option. */
   readonly payloads?: PayloadOutcomes | undefined
+  /** By name, those with keys. Undefined if there are none. */
+  readonly tasks?: Readonly<Record<string, TestedTasks>> | undefined
+}
+
+export interface TestedTasks {
+  readonly progress: TaskProgress
+  /** The last that a task of one run threw before its abort. */
+  readonly error?: string | undefined
 }
 
 export interface CallCounts {

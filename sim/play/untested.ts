@@ -6,7 +6,7 @@ import { escaped } from '../../src/characters.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
 import { UNAWAITED_REMEDY } from '../service/unawaited.ts'
 import { failingPayloads } from './payload-outcomes.ts'
-import type { Tested } from './tested.ts'
+import type { Tested, TestedTasks } from './tested.ts'
 
 /** What the runs of a test have shown. */
 export interface Evidence extends Tested {
@@ -48,6 +48,10 @@ export type RuleName =
   | 'failing-payload'
   | 'never-true'
   | 'no-fault'
+  | 'no-task'
+  | 'failing-task'
+
+const MAX_NAMED_TASKS = 10
 
 export const PROGRAM_REMEDY: string = "Check the program's entry file and env: it inherits no environment variables."
 
@@ -124,12 +128,37 @@ export const RULES: Readonly<Record<RuleName, Rule> & Record<RunRule, { readonly
         : [`none of the requested faults (${enumerated(unmetFaults)}) occurred in ${counted(runs, 'run')}`],
     remedy: ({ limit }) => `Add calls that they can hit, choose other faults, or raise ${limit}.`,
   },
+  'no-task': {
+    needsSearch: true,
+    find: ({ tasks, runs }) =>
+      tasksWith(tasks, ({ progress }) => progress === 'none').map(
+        ([name]) => `the tasks ${JSON.stringify(name)} had keys, but none began in ${counted(runs, 'run')}`,
+      ),
+    remedy: 'Start the cluster, and let at least minHosts members call set().',
+  },
+  'failing-task': {
+    needsSearch: true,
+    find: ({ tasks, runs }) =>
+      tasksWith(tasks, ({ progress, error }) => progress === 'begun' && error !== undefined).map(
+        ([name, { error }]) =>
+          `the tasks ${JSON.stringify(name)} only threw in ${counted(runs, 'run')}; their last error in one was: ${error}`,
+      ),
+    remedy: 'Make a task work when there is no fault: until then the conditions say nothing about it.',
+  },
   'never-ready': {
     remedy: 'A real rollout would stall. Check what the process waits for, and what rollout.ready tests.',
   },
   'refused-metadata': {
     remedy: 'Its readMetadata has refused a value. Correct the metadata, or let readMetadata accept it.',
   },
+}
+
+/** The first few by name. */
+function tasksWith(tasks: Tested['tasks'], test: (one: TestedTasks) => boolean): readonly [string, TestedTasks][] {
+  return Object.entries(tasks ?? {})
+    .filter(([, one]) => test(one))
+    .toSorted(([one], [other]) => (one < other ? -1 : 1))
+    .slice(0, MAX_NAMED_TASKS)
 }
 
 export function changedPayloadProblem(change: string): string {

@@ -12,12 +12,35 @@ import { LAST_RELEASE, load, rootOf } from './builds.ts'
 
 const last = load(LAST_RELEASE, 'rollcall/tasks')
 
-function createOldTasks(cluster, name, task, { minHosts }) {
+function createUnobservedTasks(cluster, name, task, { minHosts }) {
   const tasks = last.createTasks(cluster, name, task, { minHosts })
   const { plugin } = cluster.tasksClient
   // Its own layer has no such event.
   plugin.onEvent = (event) => event.type === 'absent' || Object.getPrototypeOf(plugin).onEvent.call(plugin, event)
   return tasks
+}
+
+/** Tells the simulator what the last release does not. The task must last until its promise settles. */
+function createOldTasks(cluster, name, task, { minHosts }) {
+  const tell = (type, fields?) => cluster.tasksClient.context.surroundings.onTask({ type, name, ...fields })
+  async function observed(key, context) {
+    const onAbort = () => tell('abort', { key, kind: 'moved' })
+    tell('start', { key })
+    context.signal.addEventListener('abort', onAbort)
+    try {
+      await task(key, context)
+    } finally {
+      context.signal.removeEventListener('abort', onAbort)
+      if (!context.signal.aborted) tell('abort', { key, kind: 'failed' })
+      tell('end', { key })
+    }
+  }
+  const tasks = createUnobservedTasks(cluster, name, observed, { minHosts })
+  return {
+    ownerOf: tasks.ownerOf,
+    set: (keys) => (tell('set', { keys, minHosts }), tasks.set(keys)),
+    close: () => (tell('close'), tasks.close()),
+  }
 }
 
 it('Eight processes with 2,000 keys roll forward and back without an overlap, or a gap of a second', async () => {
@@ -57,6 +80,14 @@ describe('In the simulator', () => {
     sim.leave(A)
     await sim.run(2000)
     expect([B, C, D].map((host) => hosts.runningOn(host).length).toSorted((a, b) => a - b)).toEqual([66, 67, 67])
+  })
+
+  it('the checker does not miss the keys of a host that tells it nothing', async () => {
+    const create = (cluster, ...rest) =>
+      (cluster.self.name === A ? createUnobservedTasks : createTasks)(cluster, ...rest)
+    await using hosts = hostsOf({ create })
+    await hosts.sim.run(60_000)
+    expect(hosts.stats(A).running).toBeGreaterThan(0)
   })
 
   it('a call for a key on a host of the last release says so', async () => {

@@ -1,4 +1,7 @@
-/** Scripts for the rules of the protocol that fail in silence. Each passes on the library, and fails a mutant. */
+/**
+ * Scripts for the rules of the protocol that fail in silence. Each passes on the library, and fails a mutant. The simulator's
+ * checker finds a key that starts twice.
+ */
 import { expect } from 'vitest'
 import { hostsOf, NAMES, urls } from './hosts.ts'
 import { STEADY } from './spans.ts'
@@ -37,6 +40,7 @@ export const GUARANTEES: Record<string, (create?) => Promise<void>> = {
       expect([sim.cluster(C).member(D), sim.cluster(D).member(C)]).toEqual([undefined, undefined])
       letMeet()
       await sim.run(8000)
+      // The checker allows that of hosts which have not met.
       expect(hosts.measure(KEYS).overlapMs).toBe(0)
       expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
       expect(Math.min(hosts.runningOn(C).length, hosts.runningOn(D).length)).toBeGreaterThan(10)
@@ -48,7 +52,6 @@ export const GUARANTEES: Record<string, (create?) => Promise<void>> = {
     await hosts.sim.run(3000)
     for (const host of [A, B]) hosts.set(host, KEYS)
     await hosts.sim.run(1000)
-    expect(hosts.measure(KEYS).overlapMs).toBe(0)
     expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
   },
 
@@ -92,7 +95,6 @@ export const GUARANTEES: Record<string, (create?) => Promise<void>> = {
       await hosts.sim.run(round % 5 === 0 ? 60 : 7)
     }
     await hosts.sim.run(2000)
-    expect(hosts.measure(KEYS).overlapMs).toBe(0)
     expect(await hosts.observe(KEYS, 1000)).toEqual(STEADY)
   },
 }

@@ -317,7 +317,7 @@ describe('Traffic', () => {
       await sim.run(5000)
       sim.network({ latencyMs })
       for (const host of sim.running) hosts.set(host, urls(2000))
-      await sim.runUntil(() => hosts.spans.length >= 2000)
+      await sim.runUntil(() => sim.record.tasks.runs.length >= 2000)
       return { bytes: hosts.bytes(), relayProbes: sim.cluster(A).stats().sent.byKind.stream.packets }
     }
     const [usual, slow] = [await costAt(1), await costAt(200)]

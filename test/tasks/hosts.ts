@@ -1,6 +1,7 @@
-/** A simulated cluster of ordinary members, which records when and where each key runs. */
+/** A simulated cluster of ordinary members with tasks. The simulator records and checks when and where each key runs. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Simulation } from '../../sim/index.ts'
+import type { TaskRun } from '../../sim/kernel/task-record.ts'
 import { createTasks } from '../../src/tasks/index.ts'
 import { ordinaryOptions, podNames } from '../ordinary.ts'
 import { measure, type Span } from './spans.ts'
@@ -9,6 +10,19 @@ export const urls = (count: number, from = 0): string[] =>
   Array.from({ length: count }, (_, index) => `https://example.test/${from + index}`)
 
 export const aborted = (signal: AbortSignal) => new Promise((resolve) => signal.addEventListener('abort', resolve))
+
+/** It follows the run to its end. */
+const spanOf = (run: TaskRun) => ({
+  key: run.key,
+  host: run.member.host.name,
+  from: run.fromMs,
+  get to() {
+    return run.end?.atMs ?? Infinity
+  },
+  get kind() {
+    return run.abort?.kind
+  },
+})
 
 /** The names of the members, and of those that a test adds. */
 export const NAMES = podNames(64)
@@ -28,10 +42,9 @@ export function hostsOf({
   before = (_host) => {},
   ...rest
 } = {}) {
-  const spans: Span[] = []
   const warnings = []
   const broken = new Set<string>()
-  const onBreak = new Map<Span, () => void>()
+  const onBreak = new Map<AbortSignal, { host: string; wake: () => void }>()
   const sim = new Simulation({
     seed: 1,
     ...rest,
@@ -39,19 +52,12 @@ export function hostsOf({
     options: (name) => ({ ...ordinaryOptions(name), ...options(name) }),
     service(host) {
       const { cluster, name } = host
-      const open = new Set<Span>()
-      const end = (span) => open.delete(span) && (span.to = sim.now)
-      host.signal.addEventListener('abort', () => open.forEach(end))
       cluster.on('warning', (warning) => warning.code === 'ROLLCALL_TASK' && warnings.push(warning.message))
       async function task(key, { signal }) {
-        const span = { key, host: name, from: sim.now, to: Infinity }
-        spans.push(span)
-        open.add(span)
-        if (!broken.has(name)) await Promise.race([aborted(signal), new Promise((wake) => onBreak.set(span, wake))])
-        onBreak.delete(span)
-        Object.assign(span, { kind: signal.reason?.kind })
+        if (!broken.has(name))
+          await Promise.race([aborted(signal), new Promise((wake) => onBreak.set(signal, { host: name, wake }))])
+        onBreak.delete(signal)
         await sleep(stopMs(key))
-        end(span)
         if (!signal.aborted) throw new Error('no route to the database')
       }
       const own = keys(name)
@@ -73,10 +79,16 @@ export function hostsOf({
       return service
     },
   })
-  const runningOn = (host) => spans.filter((span) => span.host === host && span.to === Infinity).map(({ key }) => key)
+  const spans = (): Span[] => sim.record.tasks.runs.map(spanOf)
+  const runningOn = (host) =>
+    spans()
+      .filter((span) => span.host === host && span.to === Infinity)
+      .map(({ key }) => key)
   return {
     sim,
-    spans,
+    get spans() {
+      return spans()
+    },
     warnings,
     runningOn,
     loads: () => sim.running.map((host) => runningOn(host).length),
@@ -85,10 +97,10 @@ export function hostsOf({
     setBroken(host, isBroken) {
       if (!isBroken) return void broken.delete(host)
       broken.add(host)
-      sim.tell(host, () => onBreak.forEach((wake, span) => span.host === host && wake()))
+      sim.tell(host, () => onBreak.forEach((task) => task.host === host && task.wake()))
     },
     stats: (host) => sim.cluster(host).stats().tasks.poll,
-    measure: (wanted, since = 0) => measure(spans, wanted, since, sim.now),
+    measure: (wanted, since = 0) => measure(spans(), wanted, since, sim.now),
     /** The bytes that the members have sent for tasks. */
     bytes: () =>
       sim.running
@@ -98,7 +110,7 @@ export function hostsOf({
     async observe(wanted, ms) {
       const since = sim.now
       await sim.run(ms)
-      return measure(spans, wanted, since, sim.now)
+      return measure(spans(), wanted, since, sim.now)
     },
     async redeploy(host) {
       sim.leave(host)

@@ -37,8 +37,8 @@ it.each([
   async (_, failMs, lentMs) => {
     let isBroken = true
     await using hosts = await started({ stopMs: () => (isBroken ? failMs : 20) })
-    const { sim, spans } = hosts
-    const [own, healthy] = [hosts.runningOn(A), spans.filter(({ host }) => host !== A)]
+    const { sim } = hosts
+    const [own, healthy] = [hosts.runningOn(A), hosts.spans.filter(({ host }) => host !== A)]
     hosts.setBroken(A, true)
     await sim.run(lentMs)
     expect([hosts.loads().toSorted((a, b) => a - b), hosts.stats(A)]).toMatchObject([
@@ -50,7 +50,9 @@ it.each([
 
     const since = sim.now
     await sim.run(11.5 * MINUTE)
-    expect(new Set(spans.filter(({ host, from }) => host === A && from > since).map(({ key }) => key)).size).toBe(2)
+    expect(new Set(hosts.spans.filter(({ host, from }) => host === A && from > since).map(({ key }) => key)).size).toBe(
+      2,
+    )
 
     isBroken = false
     hosts.setBroken(A, false)

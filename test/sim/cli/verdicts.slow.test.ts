@@ -154,3 +154,17 @@ describe('Harsh results of different releases', () => {
     },
   )
 })
+
+it('Shards whose tasks only threw merge into a swarm that has tested nothing', async () => {
+  write(
+    'throws.mjs',
+    `import { createTasks } from 'rollcall/tasks'
+    const service = ({ cluster }) => createTasks(cluster, 'relay', () => JSON.parse('')).set(['a'])
+    export default { faults: ['crash'], members: 2, runs: 2, service }`,
+  )
+  const shard = (index) => JSON.parse(swarm(`--service throws.mjs --seeds 1..2 --shard ${index}/2 --json`))
+  expect(await merge(shard(1), shard(2))).toMatchObject({
+    status: 'unproven',
+    output: expect.stringMatching(/the tasks "relay" only threw in 2 runs/i),
+  })
+})

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createTasks } from '../../../../src/tasks/index.ts'
 import { ORDINARY_KEY } from '../../../ordinary.ts'
 import { replaced, shown } from '../code.ts'
 import { nameOf, type Pattern } from '../pattern.ts'
@@ -22,12 +21,12 @@ const RESTARTS = inOrder(
   }),
 )
 
-const PRELUDE = `const { pg, fetch, createTasks, onCrash } = uptimeStandIns()
+const PRELUDE = `const { pg, fetch, onCrash } = uptimeStandIns()
 process.on('uncaughtExceptionMonitor', onCrash)`
 
 export const uptime: Pattern = {
   goal: 'each target is checked on time and with a true result, and by two hosts at once only after a fault',
-  code: replaced(shown('src/docs/tasks.md', "'uptime'"), /^import .* from '(pg|rollcall\/tasks)'\n/gm, ''),
+  code: replaced(shown('src/docs/tasks.md', "'uptime'"), /^import .* from 'pg'\n/gm, ''),
   program: (host, code, save) => ({
     entry: save(`${PRELUDE}\n${code}`),
     env: { NAME: nameOf(host), ROLLCALL_SEEDS: 'm0,m1,m2', ROLLCALL_KEY: ORDINARY_KEY },
@@ -37,8 +36,6 @@ export const uptime: Pattern = {
   setUp(run) {
     /** By URL. Those with an odd number are down. */
     const targets = new Map<string, { addedAt: number; checkedAt: number }>()
-    /** The running tasks, each with its URL and its member. */
-    const copies = new Set<{ url: string; cluster: unknown }>()
     const isUp = (url) => Number(url.at(-1)) % 2 === 0
     let count = 0
     const addTarget = () => targets.set(`https://example.test/${count++}`, { addedAt: run.now, checkedAt: run.now })
@@ -56,10 +53,10 @@ export const uptime: Pattern = {
         run.check(run.now - Math.max(checkedAt, addedAt + RELOAD_MS) < LATE_MS + CHECK_MS, `${url} is not checked`)
     })
     run.poll(100, () => {
-      // Excuse: each side of a partition runs all keys, and so do hosts that have yet to meet.
+      // Excuse: each side of a partition runs all keys, and so do hosts that have yet to meet. The checker allows longer.
       if (!run.isCalm(SETTLE_MS)) return
-      const urls = [...copies].filter((copy) => run.sim.running.includes(run.hostOf(copy))).map(({ url }) => url)
-      run.check(new Set(urls).size === urls.length, 'a target is checked by two hosts')
+      const keys = run.sim.record.tasks.groups.values().flatMap((group) => group.keys.values())
+      run.check(!keys.some(({ open }) => open.length > 1), 'a target is checked by two hosts')
     })
 
     class Pool {
@@ -79,12 +76,6 @@ export const uptime: Pattern = {
       pg: { Pool },
       onCrash: ({ code, message }) => run.check(code === 'ROLLCALL_NO_SEED', `it crashes: ${message}`),
       fetch: (url, { signal }) => sleep(FETCH_MS * Math.random(), { ok: isUp(url) }, { signal }),
-      createTasks: (cluster, name, task) =>
-        createTasks(cluster, name, async (url, context) => {
-          const copy = { url, cluster }
-          copies.add(copy)
-          await task(url, context).finally(() => copies.delete(copy))
-        }),
     })
   },
   mistakes: {
