@@ -7,6 +7,8 @@ import { durationText } from './words.ts'
 
 const LABEL_HEIGHT = 14
 const MARGIN = 6
+/** A label covers the lines of its row, and keeps this far from where one begins or ends. */
+const LINE_SHOWN = 12
 
 interface Label {
   readonly middle: number
@@ -19,9 +21,18 @@ interface Label {
 export function delayLabels(picture: Picture, rows: readonly Row[], x: (ms: number) => number): readonly string[] {
   const drawn: { readonly middle: number; readonly from: number; readonly to: number }[] = []
   return labelsOf(picture, rows).flatMap(({ middle, goneMs, untilMs, choices }) => {
-    const from = x(goneMs) + MARGIN
-    const words = choices.find((choice) => from + textWidth(choice) <= x(untilMs) - 2)
-    if (words === undefined) return []
+    const ends = lineEndsAt(picture, rows, middle).map(x)
+    const places = [
+      x(goneMs) + MARGIN,
+      ...ends.map((end) => end + LINE_SHOWN).filter((after) => after > x(goneMs) + MARGIN),
+    ]
+    const fits = ({ from, words }: { readonly from: number; readonly words: string }): boolean => {
+      const to = from + textWidth(words)
+      return to <= x(untilMs) - 2 && !ends.some((end) => from < end + LINE_SHOWN && end < to + LINE_SHOWN)
+    }
+    const chosen = choices.flatMap((words) => places.map((from) => ({ from, words }))).find(fits)
+    if (chosen === undefined) return []
+    const { from, words } = chosen
     const wide = Math.ceil(textWidth(words)) + 3
     const to = from + wide
     if (drawn.some((one) => Math.abs(one.middle - middle) < LABEL_HEIGHT && one.from < to && from < one.to)) return []
@@ -29,6 +40,17 @@ export function delayLabels(picture: Picture, rows: readonly Row[], x: (ms: numb
     const ground = `<path class="gone" d="M${short(from)} ${short(middle - 5)}h${wide}v10h-${wide}z"/>`
     return [timed(goneMs, ground + text(from + 3, middle + 4, words, 'delay'))]
   })
+}
+
+/** When the lines of what was true begin and end, in the rows that a label at this height covers. The earliest first. */
+function lineEndsAt({ bands, scale }: Picture, rows: readonly Row[], middle: number): readonly number[] {
+  const covered = rows.filter(({ y, height }) => Math.abs(y + (height - 1) / 2 - middle) <= LABEL_HEIGHT / 2)
+  const members = new Set(covered.flatMap((row) => row.members))
+  return bands
+    .filter(({ kind, hosts }) => (kind === 'down' || kind === 'still') && hosts.some((host) => members.has(host)))
+    .flatMap(({ fromMs, toMs, isOpen }) => (isOpen === true ? [fromMs] : [fromMs, toMs]))
+    .filter((ms) => scale.shows(ms))
+    .toSorted((one, other) => one - other)
 }
 
 function labelsOf({ detections, hosts, scale }: Picture, rows: readonly Row[]): readonly Label[] {

@@ -12,6 +12,7 @@ import type { Picture } from './picture.ts'
 import { type Row, rowsOf } from './rows.ts'
 import { BRIEFLY, type Samples, type Seen } from './samples.ts'
 import { axisBreak, headingWidth, labelBoxes, rowLabel, short, text, textWidth, timed, wrapped } from './svg.ts'
+import { taskLanes } from './tasks/lanes.ts'
 import { ratesOf } from './traffic.ts'
 import { durationText } from './words.ts'
 
@@ -53,7 +54,8 @@ export function drawn(picture: Picture, samples: Samples, width: number, leastTo
   const hasUpperAxis = layout.height > TALL
   const { rows, texts, height: seenTo } = rowsOf(picture, top + (hasUpperAxis ? 20 : 0), (width - left) / 1.15)
   const application = applicationLanes(picture, x, width, seenTo)
-  const words = logRows(picture, x, width, application.height)
+  const tasks = taskLanes(picture, x, width, application.height)
+  const words = logRows(picture, x, width, tasks.height)
   const bottom = words.height
   // Who is alone has no views, and sends nothing.
   const foot = bottom + (isAlone ? 26 : 134)
@@ -108,7 +110,7 @@ export function drawn(picture: Picture, samples: Samples, width: number, leastTo
   }
   out.push(...texts.map(({ y, words, kind, whole }) => (kind === 'head' ? text(left, y, words, 'head', undefined, whole) : rowLabel(left - 7, y, words, kind))))
   out.push(...delayLabels(picture, rows, x))
-  const lower = [hasUpperAxis ? axis(scale, across, width, top - 6) : '', application.svg, words.svg, axis(scale, across, width, bottom + 2)]
+  const lower = [hasUpperAxis ? axis(scale, across, width, top - 6) : '', application.svg, tasks.svg, words.svg, axis(scale, across, width, bottom + 2)]
   const cuts = scale.stretches.filter(({ isCut }) => isCut)
   const labels = cuts.length === 0 ? [] : labelBoxes([...out, ...lower].join(''))
   for (const { from, to } of cuts) {

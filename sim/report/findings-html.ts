@@ -3,16 +3,18 @@ import type { Band } from './bands.ts'
 import { MEASURES, type RecoveryKind } from './causes.ts'
 import type { Detection, Verdict } from './detections.ts'
 import { KIND } from './events.ts'
+import { leaseLines } from './lease-findings.ts'
 import type { Picture } from './picture.ts'
 import type { Recovery } from './recoveries.ts'
 import { escaped } from './svg.ts'
-import { vacanciesOf, type Vacancy } from './vacancies.ts'
+import { periodLines } from './tasks/html.ts'
+import { HANDOVER_MS } from './tasks/lapses.ts'
 import { durationText, hostsText, timeText } from './words.ts'
 
 /** A longer list starts closed. */
 const MOST_OPEN = 12
-/** Of the times without a lease's holder, the longest. The list of events has them all. */
-const MOST_VACANCIES = 8
+/** Of the times in which keys ran twice, and of those in which they ran nowhere, the longest. The section of tasks has the rest. */
+const MOST_LAPSES = 4
 /** Names or ranges in one enumeration. */
 const MOST_NAMES = 8
 
@@ -44,11 +46,15 @@ export function findingsHtml(picture: Picture, fullMs: number): string {
       text: recoveryText(one),
     })),
   ].map((one) => (one.toMs < fullMs ? one : { ...one, text: 'The changes of this time are missing from the report.' }))
-  const vacancies = vacanciesOf(picture.terms, picture.endMs)
-    .toSorted((one, other) => other.toMs - other.fromMs - (one.toMs - one.fromMs))
-    .slice(0, MOST_VACANCIES)
-    .map((one) => ({ ...one, ...vacancyLine(one, picture) }))
-  const entries = [...reactions, ...vacancies].sort((one, other) => one.fromMs - other.fromMs)
+  const lapses = Map.groupBy(periodLines(picture), ({ kind }) => kind)
+    .values()
+    .flatMap((own) =>
+      own
+        .filter(({ kind, longestMs }) => kind === 'twice' || longestMs >= HANDOVER_MS)
+        .toSorted((one, other) => other.longestMs - one.longestMs)
+        .slice(0, MOST_LAPSES),
+    )
+  const entries = [...reactions, ...leaseLines(picture), ...lapses].sort((one, other) => one.fromMs - other.fromMs)
   if (entries.length === 0) return ''
   const rows = entries.map(({ fromMs, toMs, title, text }) => {
     return `<button data-from="${fromMs}" data-to="${toMs}"><time>${timeText(fromMs)}</time> <span><b>${escaped(title)}.</b> ${escaped(text)}</span></button>`
@@ -205,15 +211,6 @@ class Finding {
 
   #anyOf(hosts: readonly number[]): string {
     return hosts.length > 2 ? `any of ${this.#names(hosts)}` : hosts.map((host) => this.#names([host])).join(' or ')
-  }
-}
-
-function vacancyLine({ lease, fromMs, toMs, previous, next }: Vacancy, { hosts }: Picture): Line {
-  const start = `${hosts[previous.host]?.name} lost it (${previous.end?.reason})`
-  const end = next === undefined ? 'the run ended' : `${hosts[next.host]?.name} gained it at ${timeText(toMs)}`
-  return {
-    title: `Lease ${JSON.stringify(lease)} had no holder for ${durationText(toMs - fromMs)}`,
-    text: `That was from when ${start} until ${end}.`,
   }
 }
 

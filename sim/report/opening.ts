@@ -34,15 +34,18 @@ export function openingOf({ failure }: History, picture: Picture, samples: Sampl
   const lastStartMs = latest(faults.map(({ fromMs }) => fromMs))
   const limitMs = lastMs + Math.max(AFTERMATH_MS, lastMs - firstMs)
   const isLate = LATE_FAILURES.has(failure.code)
-  const untilMs = isLate ? latest([lastMs, ...troubleOf(picture).filter((ms) => ms <= limitMs)]) : endMs
-  const atMs = isLate ? (firstErrorMs(picture, firstMs, untilMs) ?? lastStartMs) : endMs
+  const troubleEndMs = isLate ? latest([lastMs, ...troubleOf(picture).filter((ms) => ms <= limitMs)]) : endMs
+  const atMs = isLate
+    ? afterFailingRequest(picture, firstErrorMs(picture, firstMs, troubleEndMs) ?? lastStartMs)
+    : endMs
+  const untilMs = Math.max(troubleEndMs, atMs)
   const marginMs = Math.max(LEAST_MARGIN_MS, (untilMs - firstMs) / 5)
   // Labels need room after their marks.
   const [fromMs, toMs] = [Math.max(0, firstMs - marginMs), Math.min(endMs, untilMs + 2 * marginMs)]
   return scale.at(toMs) - scale.at(fromMs) > MOST_SHARE ? { ...whole, atMs } : { fromMs, toMs, atMs }
 }
 
-function troubleOf({ events, said, losses, marks, terms, requests }: Picture): readonly number[] {
+function troubleOf({ events, said, losses, marks, terms, requests, tasks }: Picture): readonly number[] {
   return [
     ...events.filter(({ kind }) => !isAboutProcess(kind)).map(({ atMs }) => atMs),
     ...[...said.filter(({ severity }) => severity !== 'normal'), ...losses].map(({ atMs }) => atMs),
@@ -50,6 +53,7 @@ function troubleOf({ events, said, losses, marks, terms, requests }: Picture): r
       .filter(({ kind }) => kind !== 'call' && kind !== 'served' && kind !== 'presence')
       .map(({ atMs, toMs = atMs }) => toMs),
     ...requests.filter(({ words }) => isFailedRequest(words)).map(({ atMs, toMs = atMs }) => toMs),
+    ...tasks.names.flatMap(({ periods }) => periods).map(({ toMs }) => toMs),
     ...terms.map(({ fromMs, end }) => end?.atMs ?? fromMs),
   ]
 }
@@ -66,6 +70,14 @@ function firstErrorMs({ said, marks, requests }: Picture, fromMs: number, untilM
   ]
     .sort((one, other) => one - other)
     .find((ms) => ms >= fromMs && ms <= untilMs)
+}
+
+/** A server logs its error before the client has the reply, and until then the page shows the request without its outcome. */
+function afterFailingRequest({ requests }: Picture, ms: number): number {
+  const ends = requests.flatMap(({ atMs, toMs, words }) =>
+    toMs !== undefined && atMs <= ms && ms <= toMs && isFailedRequest(words) ? [toMs] : [],
+  )
+  return ends.length === 0 ? ms : ends.reduce((first, toMs) => Math.min(first, toMs))
 }
 
 function latest(times: readonly number[]): number {

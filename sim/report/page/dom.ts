@@ -45,7 +45,7 @@ export interface Element extends Target {
   width: number
   height: number
   scrollTop: number
-  readonly value: string
+  value: string
   readonly checked: boolean
   readonly scrollHeight: number
   readonly clientWidth: number

@@ -58,11 +58,12 @@ function landmarksOf({ bands, detections, recoveries, endMs }: Picture): Readonl
   ])
 }
 
-function changeTimesOf({ events, facts, said, losses, marks, requests, terms }: Picture): readonly number[] {
+function changeTimesOf({ events, facts, said, losses, marks, requests, terms, tasks }: Picture): readonly number[] {
   return [
     ...[...events, ...said, ...losses].map(({ atMs }) => atMs),
     ...facts.map(({ fromMs }) => fromMs),
     ...[...marks, ...requests].flatMap(({ atMs, toMs = atMs }) => [atMs, toMs]),
+    ...tasks.names.flatMap(({ periods }) => periods).flatMap(({ fromMs, toMs }) => [fromMs, toMs]),
     ...terms.flatMap(({ fromMs, end }) => [fromMs, end?.atMs ?? fromMs]),
   ]
 }

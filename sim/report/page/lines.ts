@@ -1,10 +1,12 @@
 /** A list of lines, such as the log: its filters, and going to a line's time by click or arrow key. */
 import { pageTime } from '../time-scale.ts'
-import { browser, type Element, find, root } from './dom.ts'
+import { browser, clamped, type Element, find, root } from './dom.ts'
 import type { Moment } from './moment.ts'
 
 /** Laying out all rows of a full log takes seconds. */
 const FIRST_SHOWN = 1000
+/** Shown before a selected row. */
+const CONTEXT_LINES = 100
 
 export function startLines(moment: Moment, id: string): void {
   const list = root.querySelector(`#${id}-lines`)
@@ -13,9 +15,10 @@ export function startLines(moment: Moment, id: string): void {
   startSelection(list, moment)
 }
 
-/** The lists without filters: the excerpts in a failure's details, and the application's events. */
+/** The lists without filters: the excerpts in a failure's details, the application's events, and those of tasks. */
 export function startPlainLists(moment: Moment): void {
-  for (const list of root.querySelectorAll('#failure .lines, #events .lines')) startSelection(list, moment)
+  for (const list of root.querySelectorAll('#failure .lines, #events .lines, #tasks .lines, #key-runs'))
+    startSelection(list, moment)
 }
 
 function startFilters(list: Element, id: string): void {
@@ -28,23 +31,33 @@ function startFilters(list: Element, id: string): void {
     isEntry: row.dataset.host !== undefined,
   }))
   const entries = rows.filter(({ isEntry }) => isEntry).length
-  const apply = (most: number): void => {
+  /** Shows the latest matches, and more if the selected row is an earlier one. */
+  const apply = (latest: number, selected?: Element | null): void => {
     const wanted = text.value.toLowerCase()
-    let matches = 0
-    for (const { row, content, isEntry } of rows.toReversed()) {
+    let [matches, most] = [0, latest]
+    const judged = rows.toReversed().map(({ row, content, isEntry }) => {
       const isOtherHost = host.value !== '' && host.value !== (row.dataset.host ?? host.value)
       const isMatch = !isOtherHost && !(problems?.checked && row.className === '') && content.includes(wanted)
       if (isMatch && isEntry) matches++
-      row.hidden = !isMatch || matches > most
-    }
+      if (isMatch && row === selected) most = Math.max(most, matches + CONTEXT_LINES)
+      return { row, isMatch, rank: matches }
+    })
+    for (const { row, isMatch, rank } of judged) row.hidden = !isMatch || rank > most
     count.textContent = `${Math.min(matches, most)} of ${entries} shown`
     all.hidden = matches <= most
     list.hidden = false
   }
-  const showLatest = (): void => {
-    apply(FIRST_SHOWN)
+  const refilter = (): void => {
+    const selected = list.querySelector('[aria-current=time]')
+    const place = selected?.getBoundingClientRect().top ?? 0
+    const wasShown = selected?.hidden === false
+    apply(FIRST_SHOWN, selected)
     // A failure is at the end.
-    list.scrollTop = list.scrollHeight
+    if (selected?.hidden !== false) return void (list.scrollTop = list.scrollHeight)
+    const { top, height } = selected.getBoundingClientRect()
+    const frame = list.getBoundingClientRect()
+    const offset = wasShown ? clamped(place - frame.top, 0, Math.max(0, list.clientHeight - height)) : 0
+    list.scrollTop += top - frame.top - offset
   }
   const showEarlier = (): void => {
     const { scrollTop, scrollHeight, clientHeight } = list
@@ -57,10 +70,10 @@ function startFilters(list: Element, id: string): void {
     browser.scrollBy(0, list.getBoundingClientRect().top - top)
     list.focus({ preventScroll: true })
   }
-  text.addEventListener('input', showLatest)
-  for (const control of [host, problems]) control?.addEventListener('change', showLatest)
+  text.addEventListener('input', refilter)
+  for (const control of [host, problems]) control?.addEventListener('change', refilter)
   all.addEventListener('click', showEarlier)
-  showLatest()
+  refilter()
 }
 
 function startSelection(list: Element, moment: Moment): void {

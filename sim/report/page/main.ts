@@ -1,5 +1,6 @@
 /** The entry of the script in a report's page. All that it imports runs in a browser, and so may use nothing of Node. */
 import { decodePageData } from '../page-data.ts'
+import { startKeyPicker } from './key-picker.ts'
 import { startKeyboard } from './keyboard.ts'
 import { startLines, startPlainLists } from './lines.ts'
 import { Matrix } from './matrix.ts'
@@ -23,5 +24,6 @@ export default async function show(packed: string): Promise<void> {
   startKeyboard(moment, zoom, new Timeline(moment, zoom))
   new Matrix(moment)
   startSidePanel(moment)
+  startKeyPicker(moment)
   moment.release(opening.atMs)
 }

@@ -1,5 +1,6 @@
 /** The moment that the page shows. Every part of the page is drawn from it, whenever it changes. */
 import type { Picture } from '../picture.ts'
+import type { PickedKey } from '../tasks/picture.ts'
 import { Views } from '../views.ts'
 import { hostsText } from '../words.ts'
 
@@ -17,6 +18,7 @@ export class Moment {
   /** A held moment does not follow the pointer. */
   isHeld = false
   choice: Choice | undefined
+  picked: PickedKey | undefined
   readonly #listeners: (() => void)[] = []
 
   constructor(picture: Picture) {
@@ -34,6 +36,11 @@ export class Moment {
 
   release(ms: number = this.ms): void {
     this.#set(ms, false, undefined)
+  }
+
+  pick(key: PickedKey | undefined): void {
+    this.picked = key
+    this.#set(this.ms, this.isHeld, this.choice)
   }
 
   nameOf(host: number): string {

@@ -15,6 +15,7 @@ import {
   latestRequests,
   leaseTexts,
   leavingText,
+  taskTexts,
 } from './statements.ts'
 
 const MOST_CHANGES = 5
@@ -35,7 +36,7 @@ export function startSidePanel(moment: Moment): void {
       ...changes.latest(moment.views.next, MOST_CHANGES).map((indexes) => changeButton(moment, indexes)),
     )
     find('#application').replaceChildren(
-      ...leaseTexts(moment).map((text) => create('p', text)),
+      ...[...leaseTexts(moment), ...taskTexts(moment)].map((text) => create('p', text)),
       ...latestMarks(moment).map(line),
     )
     find('#said').replaceChildren(...latestLines(moment).map(line))

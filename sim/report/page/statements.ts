@@ -3,6 +3,8 @@ import { countUntil, FLAG_NAMES, FLAGS } from '../events.ts'
 import type { Said } from '../history.ts'
 import type { Picture } from '../picture.ts'
 import type { Row } from '../rows.ts'
+import type { PicturedTasks, Span } from '../tasks/picture.ts'
+import { quoted } from '../tasks/words.ts'
 import { vacanciesOf } from '../vacancies.ts'
 import { SEEN } from '../views.ts'
 import { timeText } from '../words.ts'
@@ -12,6 +14,8 @@ const MOST_FAULTS = 5
 const MOST_LINKS = 4
 const MOST_LISTS = 6
 const MOST_LEASES = 6
+const MOST_TASKS = 6
+const MOST_LOADS = 8
 const MOST_LINES = 4
 const MARKS_OF_A_KIND = 2
 
@@ -131,7 +135,42 @@ export function leaseTexts(moment: Moment): readonly string[] {
   })
   const vacant = vacanciesOf(picture.terms, Infinity).filter(({ fromMs, toMs }) => fromMs <= ms && ms < toMs)
   const texts = vacant.map(({ lease, fromMs }) => `Lease "${lease}" has had no holder since ${timeText(fromMs)}`)
+  const unheld = picture.terms.filter(({ isFirst, fromMs }) => isFirst && ms < fromMs)
+  texts.unshift(...unheld.map(({ lease }) => `Lease "${lease}" has had no holder yet`))
   return [...holders, ...texts.slice(-MOST_LEASES)]
+}
+
+/** Who runs the picked key, and how many keys of each name run on each host. */
+export function taskTexts(moment: Moment): readonly string[] {
+  const { picture, picked, ms } = moment
+  const { names, endMs } = picture.tasks
+  if (ms > endMs) return []
+  const texts = names
+    .filter(({ lane }) => lane !== undefined)
+    .slice(0, MOST_TASKS)
+    .map((one) => loadsText(moment, one))
+  const key = picked && names[picked.name]?.keys[picked.key]
+  if (key === undefined || (key.omittedRuns > 0 && ms < (key.runs[0]?.fromMs ?? 0))) return texts
+  const hosts = key.runs.filter((run) => covers(run, ms)).map(({ host }) => host)
+  return [`The key ${quoted(key.key)} runs ${hosts.length === 0 ? 'nowhere' : `on ${moment.namesOf(hosts)}`}`, ...texts]
+}
+
+function loadsText(moment: Moment, { name, lane, periods }: PicturedTasks): string {
+  const { ms } = moment
+  const loads = (lane?.rows ?? []).flatMap(({ host, counts }) => {
+    const keys = counts[countUntil(counts, ms) - 1]?.keys ?? 0
+    return keys === 0 ? [] : [`${keys} on ${moment.nameOf(host)}`]
+  })
+  const hasMore = loads.length > MOST_LOADS || lane?.omittedHosts !== 0
+  const shown = [...loads.slice(0, MOST_LOADS), ...(hasMore ? ['…'] : [])].join(', ') || 'none'
+  const lapses = periods
+    .filter((period) => !period.hasBreaks && covers(period, ms))
+    .map(({ kind }) => `; at least one key runs ${kind}`)
+  return `Tasks ${quoted(name)} that run${lane?.resolutionMs === 0 ? '' : ', roughly'}: ${shown}${lapses.join('')}`
+}
+
+function covers({ fromMs, toMs, isOpen }: Span, ms: number): boolean {
+  return fromMs <= ms && (ms < toMs || isOpen)
 }
 
 /** Something that takes time, such as a request or a stall. */

@@ -36,7 +36,10 @@ export class Timeline {
       // Drawing changes the height, which an observer must not do before the next frame.
       if (this.#width !== this.#drawing.width) browser.requestAnimationFrame(() => redraw(0))
     }).observe(this.#plot)
+    let { picked } = moment
     moment.onChange(() => {
+      if (picked !== moment.picked) redraw(this.#drawing.top)
+      picked = moment.picked
       if (moment.isHeld && !zoom.scale.shows(moment.ms)) zoom.centre(moment.ms)
       this.#drawCursor()
     })
@@ -54,7 +57,7 @@ export class Timeline {
 
   #draw(leastTop: number): Drawing {
     const { scale } = this.#zoom
-    const picture = { ...this.#moment.picture, scale }
+    const picture = { ...this.#moment.picture, scale, picked: this.#moment.picked }
     if (this.#samples?.scale !== scale) this.#samples = { scale, samples: sampled(picture, picture.panels, STEPS) }
     const drawing = drawn(picture, this.#samples.samples, this.#width, leastTop)
     const svg = find('.plot svg')

@@ -360,3 +360,50 @@ describe("A failure's report", () => {
     expect(await textsOf('#log-lines > *')).toEqual([request])
   })
 })
+
+it("A failure's report opens after the request whose error a server has logged", async () => {
+  let played
+  const steps = [
+    { atMs: 5000, do: 'pause', host: 'm1', forMs: 100 },
+    { atMs: 5500, do: 'call', host: 'm0', with: null },
+  ]
+  await play(
+    { seed: 1, members: 2, steps },
+    {
+      onSimulation: (sim) => void (played = sim),
+      service: ({ log }) =>
+        void http
+          .createServer((_request, response) => {
+            log('ERROR no stock')
+            setTimeout(() => response.writeHead(500).end(), 700)
+          })
+          .listen(80),
+      call: async () => (await fetch('http://m1/')).status,
+      finally: { never: () => false },
+    },
+  )
+  await played.report(other)
+  await chromium.open(other, LAPTOP)
+  expect([await textOf('#asked'), await textOf('#said')]).toEqual([
+    expect.stringMatching(/GET \S+ 500/),
+    expect.stringContaining('no stock'),
+  ])
+})
+
+it.each([1366, 400])("Clearing the log's filter keeps the selected line in view, %i px wide", async (width) => {
+  const service = ({ log }) => {
+    let count = 0
+    setInterval(() => log(++count === 300 ? 'needle' : `line ${count}`), 10)
+  }
+  await using sim = new Simulation({ seed: 1, members: 1, service })
+  await sim.run(20_000)
+  await sim.report(other)
+  await chromium.open(other, { ...LAPTOP, width })
+  await focus('#log-text')
+  await type('d')
+  await chromium.clickOn('#log-lines > :not([hidden])')
+  await focus('#log-text')
+  await chromium.press('Backspace', 8)
+  expect(await textOf('#log-count')).toBe('1801 of 2000 shown')
+  expect(await chromium.visibleText('#log-lines > [aria-current=time]')).toMatch(/needle$/)
+})

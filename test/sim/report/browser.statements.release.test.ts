@@ -8,14 +8,18 @@ import { drawn, STEPS } from '../../../sim/report/drawing.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
 import { sampled } from '../../../sim/report/samples.ts'
 import { IS_FULL } from '../../full.ts'
+import { answersNode } from '../node/hosts.ts'
 import { Chromium, LAPTOP } from './chromium.ts'
 import { expectTrueOfWholeRun, generatedRun, Lists, namesIn, sidesOf } from './oracle.ts'
 import { drainingRun, faultAfterRemoval, LATE_FAULTS } from './planted.ts'
+import { expectTrueOfTasks, notingTasks, tenants, twoHolders } from './task-runs.ts'
 
 // As the build does.
 vi.mock('../../../sim/report/script.ts', async () => ({
   PAGE_SCRIPT: await (await import('../../../.ci/page-script.mjs')).pageScript(),
 }))
+
+answersNode()
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-report-'))
 let chromium: Chromium
@@ -53,6 +57,7 @@ const WALK = `(rowYs) => {
   const style = getComputedStyle(document.documentElement)
   const names = ['ink', 'gone', 'alive', 'suspect', 'busy', 'indirect', 'leaving', 'paper']
   const colours = new Map(names.map((name) => [style.getPropertyValue('--' + name), name]))
+  if ($('#key') !== null) Object.assign($('#key'), { selectedIndex: 1 }).dispatchEvent(new Event('change'))
   let cells = []
   Object.assign(CanvasRenderingContext2D.prototype, {
     scale: () => (cells = []),
@@ -69,7 +74,7 @@ const WALK = `(rowYs) => {
     const [[heading], [now], [tip], changes] = ['aside h2', '#now', '.tip', '#changes button'].map(texts)
     $('#changes button')?.click()
     const [steps, verdicts] = ['#why li', '#why p'].map(texts)
-    moments.push({ ms: Number($('.plot').ariaValueNow), heading, now, row, tip, changes, steps, verdicts, lists: $('#matrix').ariaLabel, cells: cells.join('').trim() })
+    moments.push({ ms: Number($('.plot').ariaValueNow), application: texts('#application p'), heading, now, row, tip, changes, steps, verdicts, lists: $('#matrix').ariaLabel, cells: cells.join('').trim() })
   }
   return moments
 }`
@@ -289,4 +294,57 @@ it('The page is right at every change of a draining leave', async () => {
   await using sim = await drainingRun()
   const moments = await compare(sim)
   expect(moments.map(({ now }) => now)).toContainEqual(expect.stringContaining('Listed as leaving: m1.'))
+})
+
+const textsOf = (selector) =>
+  chromium.evaluate<string[]>(
+    `[...document.querySelectorAll('${selector}')].map((one) => one.textContent.replaceAll('\u00a0', ' '))`,
+  )
+
+it.each(seeds(3))('The page is right about tasks at every change (seed %i)', async (seed) => {
+  const noted = notingTasks(tenants(7))
+  const { sim, truths } = await generatedRun(seed, 5, 10, noted.service)
+  await using _ = sim
+  const moments = await compare(sim, truths)
+  const faultsMs = sim.record.steps.filter((step) => !['heal', 'restart'].includes(step.do)).map(({ atMs }) => atMs)
+  expectTrueOfTasks(await textsOf('#tasks .lines p'), noted, sim.now, faultsMs)
+  for (const { ms, application } of moments) {
+    const [picked, loads] = application
+    const runs = noted.at(ms)
+    const hosts = runs.filter(({ key }) => key === 'tenant-0').map(({ host }) => host)
+    const [, where] = /^The key "tenant-0" runs (?:nowhere|on (.+))$/.exec(picked)
+    expect(where === undefined ? [] : namesIn(where).names, `at ${ms}`).toEqual(
+      sim.hosts.filter((name) => hosts.includes(name)),
+    )
+    const counts = sim.hosts.map((name) => `${runs.filter(({ host }) => host === name).length} on ${name}`)
+    const [stated, ...lapses] = loads.split('; at least one key runs ')
+    expect(stated).toBe(
+      `Tasks "relay" that run: ${counts.filter((text) => !text.startsWith('0')).join(', ') || 'none'}`,
+    )
+    for (const kind of lapses) expect(noted.keysThatRun(kind, ms), `at ${ms}`).not.toEqual([])
+  }
+  expect(moments.some(({ application }) => application[1].includes('at least one key'))).toBe(true)
+})
+
+it('The page is right about a lease with two holders', async () => {
+  await using run = await twoHolders()
+  const moments = await compare(run.sim)
+  const [first, second, loss] = run.changes
+  const duration = (ms) => `${(ms / 1000).toFixed(1)} s`
+  expect((await textsOf('#findings span')).filter((line) => line.startsWith('Lease'))).toEqual([
+    `Lease "billing" had no holder for the first ${duration(first.atMs)}. Then ${first.name} gained it. Two members held it at once on one occasion.`,
+    `Lease "billing" had two holders for ${duration(loss.atMs - second.atMs)}. That was from when ${second.name} gained it while ${first.name} held it, ` +
+      `until ${first.name} lost it at ${seconds(loss.atMs)} s (expired). ${first.name} was stalled, and had not noticed the end of its term.`,
+  ])
+  const texts = [
+    ['Lease "billing" has had no holder yet'],
+    [`${first.name} holds lease "billing"`],
+    [`${first.name} has not noticed that it lost lease "billing"`, `${second.name} holds lease "billing"`],
+    [`${second.name} holds lease "billing"`],
+  ]
+  const phases = moments.map(({ ms }) => run.changes.filter(({ atMs }) => atMs <= ms).length)
+  expect(new Set(phases).size).toBe(texts.length)
+  expect(moments.map(({ application }) => application.map((text) => text.replace(/, token \d+$/, '')))).toEqual(
+    phases.map((phase) => texts[phase]),
+  )
 })

@@ -274,10 +274,11 @@ it('A host that vanishes has a line that says who declared it failed first', asy
 })
 
 it("Each time without a lease's holder has a line", async () => {
-  const { sim, first, second, lostMs, gainedMs } = await vacantLease()
+  const { sim, first, second, firstMs, lostMs, gainedMs } = await vacantLease()
   await using _ = sim
   const lines = findingsOf(sim).filter((line) => line.includes('Lease'))
   expect(lines.map((line) => line.replaceAll('&#34;', '"').replace(/ \(.*\)/, ''))).toEqual([
+    `0.000 s Lease "billing" had no holder for the first ${duration(firstMs)}. Then ${first} gained it. No two members ever held it at once.`,
     `${seconds(lostMs)} s Lease "billing" had no holder for ${duration(gainedMs - lostMs)}. That was from when ${first} lost it until ${second} gained it at ${seconds(gainedMs)} s.`,
     `${seconds(gainedMs + 1370)} s Lease "billing" had no holder for 2.0 s. That was from when ${second} lost it until the run ended.`,
   ])

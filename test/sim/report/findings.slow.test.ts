@@ -168,3 +168,18 @@ describe('A member that leaves', () => {
     expect(wrong).toEqual(new Set([SEEN.alive]))
   })
 })
+
+it.each([15_000, 17_000, 20_000, 24_000])('No delay hides where the line of a crash at %i ms begins', async (atMs) => {
+  await using sim = new Simulation({ seed: 1, members: 4, warm: true })
+  sim.at(10_000, () => sim.partition(['m3']))
+  sim.at(atMs, () => sim.crash('m3'))
+  await sim.run(60_000)
+  const svg = reportSvg(sim.history)
+  const numbers = (pattern) => Array.from(svg.matchAll(pattern), (match) => match.slice(1).map(Number))
+  const starts = numbers(/"truth down" d="M([\d.]+) ([\d.]+)H/g)
+  const grounds = numbers(/"gone" d="M([\d.]+) ([\d.]+)h(\d+)v10/g)
+  const isOnRow = ([, top], [, y]) => top <= y && y <= top + 10
+  const pairs = grounds.flatMap((ground) => starts.filter((start) => isOnRow(ground, start)).map(([x]) => [ground, x]))
+  expect(pairs).not.toEqual([])
+  expect(pairs.filter(([[left, , wide], x]) => left < x + 10 && x < left + wide)).toEqual([])
+})

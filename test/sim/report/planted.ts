@@ -145,7 +145,7 @@ export async function vacantLease() {
   const sim = new Simulation({ seed: 1, service: ({ cluster }) => cluster.lease('billing', { voters }) })
   const holder = () => sim.running.find((name) => sim.services.get(name)?.token !== undefined)
   await sim.runUntil(holder)
-  const first = holder()
+  const [first, firstMs] = [holder(), sim.now]
   await sim.run(1370)
   const lostMs = sim.now
   sim.crash(first)
@@ -154,7 +154,7 @@ export async function vacantLease() {
   await sim.run(1370)
   sim.crash(second)
   await sim.run(2000)
-  return { sim, first, second, lostMs, gainedMs }
+  return { sim, first, second, firstMs, lostMs, gainedMs }
 }
 
 /** The lines under "Detection and recovery", without their markup. */
