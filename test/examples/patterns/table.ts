@@ -14,6 +14,7 @@ import * as metadata from './rows/metadata.ts'
 import * as methods from './rows/methods.ts'
 import { auctions } from './rows/objects.ts'
 import { shardedStore } from './rows/store.ts'
+import { savedState } from './rows/task-state.ts'
 import { uptime } from './rows/tasks.ts'
 
 export const TABLE: Readonly<Record<string, Pattern>> = {
@@ -48,6 +49,7 @@ export const TABLE: Readonly<Record<string, Pattern>> = {
   'A connection for each key': connections.feeds,
   'A task that fails halfway': connections.halfway,
   'Draining tasks': connections.drain,
+  'A task that saves its state': savedState,
 }
 
 export const scenarioOf = ({ members = 3 }: Pattern, { seed = 1, steps }: Mistake) => ({ seed, members, steps })
