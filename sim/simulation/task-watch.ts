@@ -38,10 +38,13 @@ export class TaskWatch {
   }
 
   take(member: TaskMember, activity: TaskActivity): void {
-    const { record, scheduler } = this.#parts
+    const { record, scheduler, checks } = this.#parts
     const { nowMs } = scheduler
     const { name } = activity
-    if (activity.type === 'set') return record.set(member, name, activity, nowMs)
+    if (activity.type === 'set') {
+      checks?.watchTasks()
+      return record.set(member, name, activity, nowMs)
+    }
     if (activity.type === 'close') return record.set(member, name, undefined, nowMs)
     const key = String(activity.key)
     const run = record.openRun(member, name, key)

@@ -39,8 +39,8 @@ export function taskOverlapChecker(): Checker {
 
   return {
     name: 'tasks',
-    take(transition, { tasks }) {
-      const joined = tasks.groups.size === 0 ? undefined : joinedIn(transition)
+    take(transition) {
+      const joined = joinedIn(transition)
       if (joined !== undefined)
         joinsMs.getOrInsertComputed(transition.life, () => new Map()).set(joined, transition.atMs)
       return undefined

@@ -49,12 +49,7 @@ export function taskProgressChecker(): Checker {
     return problems.find((text) => text !== undefined)
   }
 
-  const sample = sampled(judge)
-  return {
-    name: 'tasks',
-    sample: (world) => (world.tasks.groups.size === 0 ? undefined : sample(world)),
-    end: judge,
-  }
+  return { name: 'tasks', sample: sampled(judge), end: judge }
 }
 
 function boundOf({ keys }: TaskGroup, lives: readonly WatchedLife[]): number {
