@@ -33,8 +33,8 @@ const CHANGES = [
   step('open'),
   step('close'),
 ]
-/** A loan takes about 15 s. */
-const FAILURES = [step('break', { afterMs: fc.constantFrom(1000, 20_000) }), step('repair')]
+/** A loan takes up to about a minute. */
+const FAILURES = [step('break', { afterMs: fc.constantFrom(1000, 70_000) }), step('repair')]
 const FAULTS = [
   step('crash'),
   step('pause', { forMs }),
@@ -103,13 +103,14 @@ async function play({ seed, thread, loss, latencyMs, stopMs, initial, initialTra
   return hosts
 }
 
-/** Lent keys count as waiting. They return after five minutes and one of trial, and the trial may be a key that has gone. */
-async function settle(hosts) {
-  const isWaiting = (name) => hosts.stats(name)?.waiting > 0
-  const hasLent = hosts.warnings.some((message) => message.includes('has lent'))
-  for (let minutes = 0; hasLent && minutes < 10 && hosts.sim.running.some(isWaiting); minutes++)
-    await hosts.sim.run(60_000)
-  await hosts.sim.run(SETTLE_MS)
+/** A host declares itself fit up to five minutes after its last failure. Lent keys count as waiting until a trial has passed. */
+async function settle({ sim, stats, warnings }) {
+  const hasWarned = (text) => warnings.some((message) => message.includes(text))
+  const isWaiting = (name) => stats(name)?.waiting > 0
+  if (hasWarned('has failed')) await sim.run(300_000)
+  for (let minutes = 0; hasWarned('has lent') && minutes < 5 && sim.running.some(isWaiting); minutes++)
+    await sim.run(60_000)
+  await sim.run(SETTLE_MS)
 }
 
 async function expectEachKeyOnce(hosts) {
