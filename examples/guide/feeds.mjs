@@ -17,7 +17,7 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 // #region connection
 const feeds = createTasks(cluster, 'feed', (symbol, { handle, fail }) => {
   const socket = new WebSocket(`${FEED_URL}/${symbol}`).on('error', fail).on('close', fail)
-  const silence = setTimeout(fail, 10_000, 'the feed is silent') // a lost server closes nothing
+  const silence = setTimeout(() => fail('the feed is silent'), 10_000) // a lost server closes nothing
   socket.on('message', (price) => {
     silence.refresh()
     handle(() => Number(price)) // calls wait for the first price
