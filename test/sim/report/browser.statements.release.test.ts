@@ -307,7 +307,11 @@ it.each(seeds(3))('The page is right about tasks at every change (seed %i)', asy
   await using _ = sim
   const moments = await compare(sim, truths)
   const faultsMs = sim.record.steps.filter((step) => !['heal', 'restart'].includes(step.do)).map(({ atMs }) => atMs)
-  expectTrueOfTasks(await textsOf('#tasks .lines p'), noted, sim.now, faultsMs)
+  const times = await chromium.evaluate(
+    `[...document.querySelectorAll('#tasks .lines p')].map((one) => one.dataset.ms)`,
+  )
+  const lines = (await textsOf('#tasks .lines p')).map((text, index) => [Number(times[index]), text])
+  expectTrueOfTasks(lines, noted, sim.now, faultsMs)
   for (const { ms, application } of moments) {
     const [picked, loads] = application
     const runs = noted.at(ms)

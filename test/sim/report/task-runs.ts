@@ -45,16 +45,18 @@ export async function crashAndPartition(keys = tenants(12), members = 4) {
 const SENTENCE =
   /^\s*(\S+) s\s+(?:The key "(.+?)"|(\d+) keys) of the tasks "relay" ran (twice|nowhere) for (?:up to )?(\S+) (m?s)\. That was .* until (the end|\S+ s)\.(?: The keys were (.+?)\.)? (?:No fault|The last fault before it was (?:at|from) (\S+) s)/
 
-/** Compares the sentences of the section "Tasks" with what the tasks have noted. `faultsMs` are the starts of the faults. */
+/** Compares the lines of the section "Tasks", each a time and a text, with what the tasks have noted. `faultsMs` are the starts of the faults. */
 export function expectTrueOfTasks(sentences, { runs, keysThatRun }, endMs, faultsMs) {
   const instants = [...new Set([0, ...runs.flatMap(({ fromMs, toMs }) => [fromMs, toMs])])]
     .filter((ms) => ms < rounded(endMs))
     .toSorted((one, other) => one - other)
-  const stated = sentences.map((sentence) => {
+  const stated = sentences.map(([exactMs, sentence], index) => {
     const [, from, only, count = 1, kind, length, unit, until, named, fault] = SENTENCE.exec(sentence) ?? []
     const [fromMs, toMs] = [1000 * from, until === 'the end' ? endMs : 1000 * Number.parseFloat(until)]
-    // Its times are rounded to milliseconds.
-    const within = instants.filter((ms) => ms >= fromMs - 0.5 && ms <= toMs + 0.5)
+    expect(Math.abs(exactMs - fromMs), sentence).toBeLessThanOrEqual(0.5)
+    // Its end is rounded to milliseconds, and the next period may begin sooner than that.
+    const [nextMs = Infinity] = sentences.slice(index + 1).find(([, text]) => text.includes(`ran ${kind} for`)) ?? []
+    const within = instants.filter((ms) => ms >= rounded(exactMs) && ms <= toMs + 0.5 && ms < rounded(nextMs))
     const keys = new Set(within.flatMap((ms) => keysThatRun(kind, ms)))
     expect(keys.size, sentence).toBe(Number(count))
     const names = only === undefined ? Array.from(named.matchAll(/"(.+?)"/g), ([, key]) => key) : [only]

@@ -21,7 +21,10 @@ describe('A report of tasks', () => {
   it('states each time in which keys ran twice or nowhere, and the long ones among its findings', async () => {
     await using run = await crashAndPartition()
     const section = /<details class="log" id="tasks".*?<\/details>/s.exec(reportHtml(run.sim.history))[0]
-    const sentences = Array.from(section.matchAll(/<p data-ms=".*?">(.*?)<\/p>/g), ([, text]) => plain(text))
+    const sentences = Array.from(section.matchAll(/<p data-ms="(.*?)">(.*?)<\/p>/g), ([, ms, text]) => [
+      Number(ms),
+      plain(text),
+    ])
     expectTrueOfTasks(sentences, run, run.sim.now, [5000, 20_000])
     expect(findingsOf(run.sim).map(plain)).toEqual(
       expect.arrayContaining([
