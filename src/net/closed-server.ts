@@ -101,7 +101,7 @@ function closeAfterReply(request: IncomingMessage, response: ServerResponse): vo
 /** For a request that is still arriving when the server closes. */
 function followOpenUpload(request: IncomingMessage, socket: HttpSocket): void {
   const response = socket._httpMessage
-  if (!response) return endAfterUpload(request, socket)
+  if (!response) return endAfterUpload(request, socket, false)
   // Its reply waits behind that of a pipelined request.
   if (response.req !== request) return void response.once('finish', () => followOpenUpload(request, socket))
   keepAfterReply(request, response, socket)
@@ -119,21 +119,22 @@ function keepAfterReply(request: IncomingMessage, response: ServerResponse, sock
     if (!request.complete && isBeingRead(request)) Object.assign(response, { _last: false })
   })
   response.once('finish', () => {
-    if (!request.complete) endAfterUpload(request, socket)
+    if (!request.complete) endAfterUpload(request, socket, response.statusCode >= 300)
   })
 }
 
 /** The reply has been sent. This replaces the idle timer, which a pause in the upload would fire, and an unread upload would not. */
-function endAfterUpload(request: IncomingMessage, socket: HttpSocket): void {
+function endAfterUpload(request: IncomingMessage, socket: HttpSocket, isRefused: boolean): void {
   socket.setTimeout(0)
   const timer = setTimeout(() => {
     const { parser } = socket
     // A later request has its own ending.
     if (!parser || (parser.incoming ?? request) !== request) return
-    if (isBeingRead(request)) timer.refresh()
+    // Only the reply tells a reader that has stopped from one that is slow.
+    if (isBeingRead(request) && !(isRefused && isPausedByHand(request))) timer.refresh()
     else socket.destroy()
   }, KEEP_ALIVE_MS).unref()
-  request.once('end', () => timer.refresh())
+  for (const event of ['pause', 'end']) request.on(event, () => timer.refresh())
 }
 
 function isBeingRead(request: IncomingMessage): boolean {
@@ -141,4 +142,10 @@ function isBeingRead(request: IncomingMessage): boolean {
   // Between two calls of read(), a handler may have no listener. The stream is then neither flowing nor paused.
   const isReadByHand = request.readableDidRead && request.readableFlowing === null
   return isReadByHand || request.listenerCount('data') + request.listenerCount('readable') > 0
+}
+
+/** `Readable.toWeb()` does that too. A pipe or a loop also pauses its stream, but goes on by itself. */
+function isPausedByHand(request: IncomingMessage): boolean {
+  const { pipes }: { readonly pipes: readonly unknown[] } = Reflect.get(request, '_readableState')
+  return request.isPaused() && pipes.length + request.listenerCount('readable') === 0
 }

@@ -4,8 +4,9 @@ import http from 'node:http'
 import { createSecureServer } from 'node:http2'
 import https from 'node:https'
 import net from 'node:net'
-import { PassThrough } from 'node:stream'
+import { PassThrough, Readable, Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import tls from 'node:tls'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -226,6 +227,55 @@ describe.each(Object.keys(KINDS))('An upload to a closed server of %s', (kind) =
     await sleep(PAUSE_MS)
     response.end()
     expect([await body, connectionHeaders(await text(client))]).toEqual(['abc', ['keep-alive', 'close']])
+  })
+})
+
+describe('An upload that its handler pauses', () => {
+  const PART = 'a'.repeat(100_000)
+  const LARGE = `PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: ${3 * PART.length}\r\n\r\n`
+
+  async function loop(parts, onPart) {
+    for await (const part of parts) await onPart(part)
+  }
+
+  function byHand(request, onPart) {
+    request.on('data', (part) => (request.pause(), onPart(part).then(() => request.resume())))
+    return once(request, 'end')
+  }
+
+  const pipe = (request, onPart) =>
+    pipeline(request, new Writable({ highWaterMark: 1, write: (part, _, done) => void onPart(part).then(done) }))
+
+  it.each([
+    ['a paused listener', (request) => request.on('data', () => request.pause())],
+    ['an unread web stream', (request) => Readable.toWeb(request)],
+  ])('is cut if it was refused, and has only %s', async (_, open) => {
+    const { responses, send, close } = await start('http')
+    const client = (await send(1, ENDLESS)).on('error', () => {})
+    const sending = setInterval(() => client.write(PART), 10)
+    onTestFinished(() => clearInterval(sending))
+    open(responses[0].req.on('error', () => {}))
+    const [reply, closed] = [once(client, 'data'), close()]
+    responses[0].writeHead(413).end()
+    expect(String(await reply)).toContain('413')
+    await closed
+  })
+
+  it.each([
+    ['a pipe', 413, pipe],
+    ['a loop', 413, loop],
+    ['a listener', 202, byHand],
+    ['a web stream', 202, (request, onPart) => loop(Readable.toWeb(request), onPart)],
+  ])('arrives whole if %s reads it slowly after status %i', async (_, status, read) => {
+    const { responses, send, close } = await start('http')
+    const client = (await send(1, LARGE)).resume()
+    let bytes = 0
+    const done = read(responses[0].req, (part) => ((bytes += part.length), sleep(PAUSE_MS)))
+    const closed = close()
+    responses[0].writeHead(status).end()
+    client.write(PART.repeat(3))
+    await Promise.all([done, closed])
+    expect(bytes).toBe(3 * PART.length)
   })
 })
 
