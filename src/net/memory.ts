@@ -12,6 +12,10 @@ const OVERHEAD_BYTES = 128 * MIB
 /** Bun's heap has no limit. Its `getHeapStatistics()` makes one up, and walks the whole heap. */
 const IS_BUN = 'bun' in process.versions
 
+/** Under Bun, a process above this share of its container is collected each time that it has grown by that one. */
+const BUN_FULL = 3 / 4
+const BUN_GROWTH = 1 / 32
+
 export function memoryLimits(): MemoryLimits {
   // Without a cgroup limit, Node reports 0 or 2^64.
   const containerBytes = Math.min(process.constrainedMemory() || Infinity, totalmem())
@@ -36,14 +40,15 @@ export function heapMeter(): () => HeapUse {
 export function followCollections(): Collections {
   const limits = memoryLimits()
   const profiler = new GCProfiler()
+  // Bun's heap includes its Buffers and strings.
+  const read = IS_BUN ? (): Usage => ({ ...currentUsage(), external: 0 }) : currentUsage
   return {
-    areRare: IS_BUN,
-    // Bun's heap includes its Buffers and strings.
-    current: () => useOf(limits, IS_BUN ? { ...currentUsage(), external: 0 } : currentUsage()),
+    refresh: IS_BUN ? bunCollector(limits) : undefined,
+    current: () => useOf(limits, read()),
     take() {
       // Undefined unless it was started.
       const major = profiler.stop()?.statistics.findLast(({ gcType }) => gcType === 'MarkSweepCompact')
-      const usage = currentUsage()
+      const usage = read()
       const current = useOf(limits, usage)
       if (2 * current.usedBytes > current.limitBytes) profiler.start()
       if (major === undefined) return undefined
@@ -55,6 +60,23 @@ export function followCollections(): Collections {
       return { usedBytes, limitBytes, headroomBytes }
     },
     pause: () => void profiler.stop(),
+  }
+}
+
+/**
+ * Bun's reading is that of its latest collection, and its collector lets garbage outgrow a container. The resident size does not lag,
+ * but includes that garbage. So it only tells when a collection is needed.
+ */
+function bunCollector({ containerBytes }: MemoryLimits): () => void {
+  const bun: { gc(isSynchronous: boolean): void } = Reflect.get(globalThis, 'Bun')
+  /** The lowest resident size since the latest of those collections. */
+  let lowestBytes = 0
+  return () => {
+    const residentBytes = process.memoryUsage.rss()
+    lowestBytes = Math.min(lowestBytes, residentBytes)
+    if (residentBytes <= Math.max(BUN_FULL * containerBytes, lowestBytes + BUN_GROWTH * containerBytes)) return
+    bun.gc(true)
+    lowestBytes = process.memoryUsage.rss()
   }
 }
 

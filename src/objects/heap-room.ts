@@ -17,8 +17,6 @@ const FULL = 3 / 4
 const SOONEST_FULL = 1 / 2
 /** Replacements keep a heap from getting full. So one above this share is short of room, if they were needed. */
 const NEARLY_FULL = 11 / 16
-/** Where collections are rare, a further object replaces one above this share, since the replaced ones can make it four times as much. */
-const RARELY_COLLECTED_FULL = 1 / 4
 /** The share of the objects that is unloaded when the heap is just full. It rises to all of them at the limit. */
 const LEAST_SHARE = 1 / 2
 /** Objects that together would stay below this share of the limit are not what fills the heap, and stay. */
@@ -52,8 +50,6 @@ export class HeapRoom {
   #plan: Plan | undefined
   /** The lowest share of the limit since the heap has become full, or was last critical. */
   #lowest = Infinity
-  /** Where collections are rare: the latest reading, its share for each object, and an estimate of what was loaded since. */
-  #lag = { usedBytes: -1, meanBytes: 0, unseenBytes: 0 }
 
   constructor(collections: Collections, now: () => number) {
     this.#collections = collections
@@ -102,27 +98,20 @@ export class HeapRoom {
 
   /** Undefined if the new object may stay beside all others. */
   #planToReplace(added: Loaded<object>, count: number): Plan | undefined {
+    this.#refreshFor(added, count)
     const { usedBytes, limitBytes } = this.#collections.current()
-    const hasRoom = this.#collections.areRare
-      ? this.#reserve(added, count, usedBytes, RARELY_COLLECTED_FULL * limitBytes)
-      : usedBytes <= FULL * limitBytes
-    if (hasRoom) return undefined
+    if (usedBytes <= FULL * limitBytes) return undefined
     const isCritical = usedBytes >= CRITICAL * limitBytes
     const plan = { heap: undefined, smallBytes: (SMALL * limitBytes) / count, isCritical, left: 1 }
     return isSmall(added, plan) ? undefined : plan
   }
 
-  /**
-   * Whether the object fits below `fullBytes`, beside those that a lagging reading does not show yet. A measured size may be far too
-   * low, or unknown. So each takes at least an equal share of the reading.
-   */
-  #reserve(added: Loaded<object>, count: number, usedBytes: number, fullBytes: number): boolean {
-    if (usedBytes !== this.#lag.usedBytes) this.#lag = { usedBytes, meanBytes: usedBytes / count, unseenBytes: 0 }
-    const { bytes } = (added.size ??= sizeOf(added.state))
-    const unseenBytes = this.#lag.unseenBytes + Math.max(this.#lag.meanBytes, bytes === Infinity ? 0 : bytes)
-    if (usedBytes + unseenBytes > fullBytes) return false
-    this.#lag.unseenBytes = unseenBytes
-    return true
+  /** That may pause the process, so an object that is certainly small is no reason for it. */
+  #refreshFor(added: Loaded<object>, count: number): void {
+    const { refresh } = this.#collections
+    if (refresh === undefined) return
+    const smallBytes = (SMALL * this.#collections.current().limitBytes) / count
+    if (!isSmall(added, { smallBytes, isCritical: true })) refresh()
   }
 
   /** Undefined if the heap has room. */
@@ -141,7 +130,7 @@ export class HeapRoom {
   }
 }
 
-function isSmall(loaded: Loaded<object>, plan: Plan): boolean {
+function isSmall(loaded: Loaded<object>, plan: Pick<Plan, 'smallBytes' | 'isCritical'>): boolean {
   const { bytes, mayHideMore } = (loaded.size ??= sizeOf(loaded.state))
   return bytes <= plan.smallBytes && !(mayHideMore && plan.isCritical)
 }

@@ -60,7 +60,7 @@ async function startRemote(start, hangs, more = {}) {
 }
 
 /** A heap of 1 MB, in which each loaded key takes `bytesOf(key)`. As in V8, a collection is due when half of the free part has filled. */
-async function startHeap(start, bytesOf, stateOf = (text) => [text], { areRare = false, ...options } = {}) {
+async function startHeap(start, bytesOf, stateOf = (text) => [text], { lags = false, ...options } = {}) {
   const limitBytes = 1_000_000
   const heap = {
     own: 100_000,
@@ -75,8 +75,8 @@ async function startHeap(start, bytesOf, stateOf = (text) => [text], { areRare =
   const used = () => heap.own + heap.garbage + [...heap.open].reduce((sum, key) => sum + bytesOf(key), 0)
   function settings(_table, _name, cluster) {
     cluster.objectsSupport.surroundings.collections = () => ({
-      areRare,
-      current: () => ({ usedBytes: areRare ? heap.left : used(), limitBytes }),
+      refresh: lags ? () => ((heap.garbage = 0), (heap.left = used())) : undefined,
+      current: () => ({ usedBytes: lags ? heap.left : used(), limitBytes }),
       take() {
         heap.isFollowed = true
         if (heap.isLate || 2 * used() < heap.left + limitBytes) return undefined
@@ -228,28 +228,23 @@ export const RECOVERY = {
     expect(heap.open.size).toBe(51)
   },
 
-  async 'objects that a lagging reading misses fill only a quarter of the heap'(start) {
-    // Each is measured at half its size.
-    const { heap, read } = await startHeap(
-      start,
-      () => 10_000,
-      (text) => [text.slice(5000)],
-      { areRare: true },
-    )
-    Object.assign(heap, { own: 0, isLate: true })
-    await read(range(15).map((index) => `k${index}`))
-    heap.left = 150_000
-    await read(range(100).map((index) => `other ${index}`))
-    expect(heap.open.size).toBe(25)
+  async 'a lagging reading is refreshed for objects that may be large'(start) {
+    const counts = []
+    for (const stateOf of [(text) => [text], (text) => [() => text]]) {
+      const { heap, read } = await startHeap(start, () => 20_000, stateOf, { lags: true })
+      heap.isLate = true
+      await read(range(100).map((index) => `k${index}`))
+      counts.push(heap.open.size)
+    }
+    // Those that look small fill five sixths, in place of three quarters.
+    expect(counts).toEqual([32, 36])
   },
 
-  async 'a lagging reading hides no large objects behind small ones'(start) {
-    const { heap, read } = await startHeap(start, (key) => (key[0] === 'k' ? 10 : 20_000), undefined, { areRare: true })
-    Object.assign(heap, { own: 0, isLate: true })
-    await read(range(100).map((index) => `k${index}`))
-    heap.left = 1000
-    await read(range(50).map((index) => `large ${index}`))
-    expect(heap.open.size).toBe(100 + 12)
+  async 'small objects force no collection'(start) {
+    const { heap, read } = await startHeap(start, () => 100, undefined, { lags: true })
+    Object.assign(heap, { own: 800_000, isLate: true })
+    await read(range(50).map((index) => `k${index}`))
+    expect([heap.open.size, heap.left]).toEqual([50, 0])
   },
 
   async 'objects with private fields make room'(start) {

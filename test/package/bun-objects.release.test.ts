@@ -14,9 +14,11 @@ const SERVICE = `
   process.constrainedMemory = () => ${CONTAINER_BYTES}
   const { Cluster } = await import('rollcall')
   const { createObjects } = await import('rollcall/objects')
-  const [kind, keys] = process.argv.slice(2)
+  const [kind, keys, ownMib] = process.argv.slice(2)
   const bytes = () => Buffer.alloc(${MIB}, 'a')
-  const body = { bytes, text: () => bytes().toString(), numbers: () => Array(${MIB / 8}).fill(0.5) }[kind]
+  globalThis.own = Array.from({ length: Number(ownMib) }, bytes)
+  const closure = (hidden = bytes()) => () => hidden
+  const body = { bytes, closures: closure, text: () => bytes().toString(), numbers: () => Array(${MIB / 8}).fill(0.5) }[kind]
   const store = { load: async () => ({ state: [body()], version: '1' }), save: async () => false, version: async () => '1' }
   const cluster = new Cluster({ host: '127.0.0.1', port: 0 })
   const read = createObjects(cluster, 'document', store).read('read', () => {})
@@ -24,6 +26,8 @@ const SERVICE = `
   let peakBytes = 0
   for (let count = 0; count < 1000; count++) {
     await read('k' + (count % keys))
+    // The member must read the result of a collection correctly too.
+    if (count === 900) Bun.gc(true)
     peakBytes = Math.max(peakBytes, process.memoryUsage.rss())
   }
   console.log(JSON.stringify({ peakBytes, ...cluster.stats().objectsByKind.document }))
@@ -38,14 +42,16 @@ beforeAll(() => {
   project.write('service.mjs', SERVICE)
 })
 
-async function readUnderBun(kind, keys) {
+async function readUnderBun(kind, keys, ownMib = 0) {
   // It tells the collector the limit, as a container would.
   vi.stubEnv('BUN_JSC_forceRAMSize', String(CONTAINER_BYTES))
   onTestFinished(() => void vi.unstubAllEnvs())
-  return JSON.parse(await output(project.folder, 'npx', '--yes', current('bun'), 'service.mjs', kind, String(keys)))
+  return JSON.parse(
+    await output(project.folder, 'npx', '--yes', current('bun'), 'service.mjs', kind, String(keys), String(ownMib)),
+  )
 }
 
-it.each(['bytes', 'text', 'numbers'])(
+it.each(['bytes', 'text', 'numbers', 'closures'])(
   'Objects of %s stay within the container',
   { timeout: LIMIT_MS },
   async (kind) => {
@@ -53,6 +59,10 @@ it.each(['bytes', 'text', 'numbers'])(
   },
 )
 
-it('Objects in use stay loaded if they fit', { timeout: LIMIT_MS }, async () => {
-  expect(await readUnderBun('bytes', 60)).toMatchObject({ loaded: 60 })
+it('Objects stay within the container beside the service’s own data', { timeout: LIMIT_MS }, async () => {
+  expect((await readUnderBun('text', 1000, 150)).peakBytes).toBeLessThan(CONTAINER_BYTES)
+})
+
+it.each([0, 50, 180])('Objects that fit beside %i MiB are loaded once', { timeout: LIMIT_MS }, async (ownMib) => {
+  expect(await readUnderBun('bytes', 60, ownMib)).toMatchObject({ loaded: 60, loads: 60 })
 })
