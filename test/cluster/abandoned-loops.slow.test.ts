@@ -98,6 +98,48 @@ describe.each([false, true])('A loop over events(), with thread: %s,', (thread) 
     expect(setup.losses()).toEqual([0, []])
   })
 
+  describe('beside a loop that is still busy with a join', () => {
+    async function startBusy(onMessage) {
+      const setup = await start()
+      const { sim, store, loop, send } = setup
+      void (async () => {
+        for await (const event of store.events()) {
+          if (event.type === 'join') await new Promise((resolve) => sim.at(sim.now + 4000, resolve))
+          else if (onMessage(event)) break
+        }
+      })()
+      void loop((id) => id === 0)
+      await send(range(20), 1000)
+      expect(setup.losses()).toEqual([0, []])
+      return setup
+    }
+
+    it.each([
+      ['is quiet if that one reads them', ({ message }) => message.data < 0, [0, []]],
+      ['counts what that one leaves too', ({ message }) => message.data === 9, lossOf(10)],
+      ['counts them once that one has ignored them', () => false, lossOf(19)],
+      ['counts them once that one has ended', () => true, lossOf(19)],
+    ])('%s', async (_, onMessage, expected) => {
+      const { sim, losses } = await startBusy(onMessage)
+      await sim.run(5000)
+      expect(losses()).toEqual(expected)
+    })
+
+    it('counts them if the cluster closes first', async () => {
+      const { sim, store, losses } = await startBusy(() => false)
+      await sim.settle(store.close())
+      expect(losses()).toEqual(lossOf(19))
+    })
+  })
+
+  it('counts them at once beside an iterator that nobody reads', async () => {
+    const { store, loop, send, losses } = await start()
+    store.events()
+    void loop((id) => id === 9)
+    await send(range(100), 1000)
+    expect(losses()).toEqual(lossOf(90))
+  })
+
   it('is quiet if it has read everything', async () => {
     const { loop, send, losses } = await start()
     void loop((id) => id === 99)

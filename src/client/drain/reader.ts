@@ -11,12 +11,15 @@ export interface ReaderOptions<Item> extends StreamOptions<Item> {
   readonly ticketOfBeginning: Ticket
   /** Whether it has looked at a message. One that has not may follow only the members. */
   readonly readsMessages?: () => boolean
+  /** It asks for its next item. */
+  readonly onNext?: () => void
 }
 
 export class Reader<Item> extends ItemStream<Item> {
   readonly #work: Work
   readonly #entry: Entry
   readonly #readsMessages: () => boolean
+  readonly #onNext: (() => void) | undefined
   /** The number of the latest item, counted from 1. */
   #added: number
   /** The same for the latest item of each stage. */
@@ -34,6 +37,7 @@ export class Reader<Item> extends ItemStream<Item> {
     const hasMessage = (): boolean => this.#latestMessage > this.#position && readsMessages()
     this.#work = work
     this.#readsMessages = readsMessages
+    this.#onNext = options.onNext
     this.#added = beginning.length
     if (beginning.length > 0) this.#latest[ticketOfBeginning] = beginning.length
     this.#entry = {
@@ -58,6 +62,7 @@ export class Reader<Item> extends ItemStream<Item> {
   }
 
   override next(): Promise<IteratorResult<Item, undefined>> {
+    this.#onNext?.()
     // Messages that it ignores must not keep a leave going.
     if (this.#isLoop && (this.#latestMessage < this.#position || this.#readsMessages()))
       this.#work.finished(this.#entry)
