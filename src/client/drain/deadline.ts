@@ -1,10 +1,10 @@
 /**
  * When a leave ends at the latest. Its last part is kept for the flush and the announcement, and handlers get the rest.
  *
- * By default, a handler's time counts from the last call that it has finished. A `timeoutMs` is fixed.
+ * By default, a handler's time counts from the last call that it has finished. Handlers of one name share that
+ * progress, since they get the same messages. A `timeoutMs` is fixed.
  */
 import type { Surroundings } from '../../surroundings.ts'
-import type { Consumer } from './work.ts'
 
 /** Several round trips, and about as long as a shutdown can be expected to wait. */
 export const DEPARTURE_MS = 1000
@@ -23,8 +23,8 @@ export class Deadline {
   #since: number
   /** The handlers of `close` have at least until then. */
   #closeUntil = -Infinity
-  /** Bound: the service's handlers. */
-  readonly #finishedAt = new Map<Consumer, number>()
+  /** Key: a consumer's name. Bound: the service's handlers. */
+  readonly #finishedAt = new Map<string, number>()
 
   constructor(clock: Pick<Surroundings, 'now'>, timeoutMs: number | undefined) {
     this.#clock = clock
@@ -56,12 +56,12 @@ export class Deadline {
     this.#since = Math.max(since, this.#clock.now() - HANDLER_MS)
   }
 
-  /** The time of delivering messages is not taken from the handlers of `close`. */
-  onFlushed(agoMs: number): void {
-    if (!this.isFixed) this.#closeUntil = this.#clock.now() + Math.max(this.departureMs, this.timeoutMs - agoMs)
+  /** The time of waiting for peers that are owed messages is not taken from the handlers of `close`. */
+  onFlushed(waitedMs: number): void {
+    if (!this.isFixed) this.#closeUntil = this.#clock.now() + Math.max(this.departureMs, this.leftMs + waitedMs)
   }
 
-  onFinished(consumer: Consumer): void {
+  onFinished(consumer: string): void {
     // A call that blocks the event loop gives extend() no turn.
     if (this.isWorkOverdue) this.#since = Math.max(this.#since, this.#finishedAt.get(consumer) ?? -Infinity)
     this.#finishedAt.set(consumer, this.#clock.now())
@@ -71,7 +71,7 @@ export class Deadline {
    * Gives the handlers that still have work their time. The first extension waits until it is needed, so that a handler
    * that is done by then lends no time to one that hangs. Later ones do not, so that what follows a long backlog has time.
    */
-  extend(hasWork: () => (consumer: Consumer) => boolean): void {
+  extend(hasWork: () => (consumer: string) => boolean): void {
     if (this.#since === this.#beganAt && !this.isWorkOverdue) return
     const isBusy = hasWork()
     for (const [consumer, at] of this.#finishedAt) if (at > this.#since && isBusy(consumer)) this.#since = at

@@ -30,7 +30,7 @@ import { Fences } from './fences.ts'
 import { Overtime } from './overtime.ts'
 import { AWAITED, type DrainPhase, STAGE, type Stage, stageOf, type WorkKind } from './stages.ts'
 import type { Ticket } from './tickets.ts'
-import { ANY_HANDLER, type Consumer, Registry, type Work } from './work.ts'
+import { ANY_HANDLER, type Consumer, nameOf, Registry, type Work } from './work.ts'
 
 /** No event says that a lease's job is no longer awaited. */
 const RECHECK_MS = 1000
@@ -185,9 +185,9 @@ export class Drain {
 
   // For the streams, at the end of a leave.
 
-  /** Delivering messages has taken long. It was done so long ago, or has been given up. */
-  onFlushed(agoMs: number): void {
-    this.#deadline?.onFlushed(agoMs)
+  /** Peers that were owed messages have prolonged the departure by so much. */
+  onFlushed(waitedMs: number): void {
+    this.#deadline?.onFlushed(waitedMs)
   }
 
   /** Accepted sends to that peer have never left, although it answers. Those already have a warning. */
@@ -252,7 +252,7 @@ export class Drain {
       host.onDrain()
       this.#postDrain(this.#workLeftMs)
       if (!this.#deadline.isFixed) this.#work.onFinished = this.#onFinished
-      this.#overtime.observe()
+      this.#overtime.onLeave()
     } else this.depart()
     if (!this.#isOver) this.#work.onChange = this.#onChange
     inStartContext(surroundings, () => {
@@ -390,7 +390,7 @@ export class Drain {
 
   readonly #onFinished = (consumer: Consumer, stage: Stage): void => {
     const isAwaited = stage <= (AWAITED[this.#phase] ?? -1)
-    if (isAwaited && !this.#overtime.hasBegun) this.#deadline?.onFinished(consumer)
+    if (isAwaited && !this.#overtime.hasBegun) this.#deadline?.onFinished(nameOf(consumer))
     if ((this.#mayNeedOvertime && this.#overtime.onFinished(consumer, stage)) || isAwaited) this.#delayRuntime()
   }
 
@@ -405,7 +405,8 @@ export class Drain {
     if (!this.#isDraining || this.#overtime.hasBegun) return
     this.#deadline?.extend(() => {
       const busy = this.#work.busy(STAGE.begun)
-      return (consumer) => this.#awaitsFences || busy.has(ANY_HANDLER) || busy.has(consumer)
+      const names = new Set(busy.values().map((consumer) => (consumer === ANY_HANDLER ? consumer : nameOf(consumer))))
+      return (name) => this.#awaitsFences || names.has(ANY_HANDLER) || names.has(name)
     })
   }
 

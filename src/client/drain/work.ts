@@ -6,7 +6,17 @@ import { type Ticket, Tickets } from './tickets.ts'
 export const ANY_HANDLER: unique symbol = Symbol()
 
 /** A handler, by what a warning calls it. An object tells it from others of that name. */
-export type Consumer = string | { readonly name: string }
+export type Consumer = string | NamedConsumer
+
+export interface NamedConsumer {
+  readonly name: string
+  /** Whether each of its calls so far was a request, whose caller learns if it is cut. */
+  servesOnlyRequests?: boolean
+}
+
+export function nameOf(consumer: Consumer): string {
+  return typeof consumer === 'string' ? consumer : consumer.name
+}
 
 /** A message that waits, a queue of such messages, or other work whose ticket can change. */
 export interface Entry {
@@ -53,7 +63,7 @@ export class Registry {
   get unfinished(): ReadonlyMap<string, number> {
     const counts = new Map<string, number>()
     const add = (consumer: Consumer, count: number): void => {
-      const name = typeof consumer === 'string' ? consumer : consumer.name
+      const name = nameOf(consumer)
       counts.set(name, (counts.get(name) ?? 0) + count)
     }
     for (const [consumer, { total }] of this.#running) add(consumer, total)

@@ -9,7 +9,7 @@ import { inStartContext, type Surroundings, type Timer } from '../../surrounding
 import type { Drain } from '../drain/drain.ts'
 import { HandlerWork } from '../drain/handler-work.ts'
 import type { Ticket } from '../drain/tickets.ts'
-import type { HandlerCall } from '../drain/work.ts'
+import type { HandlerCall, NamedConsumer } from '../drain/work.ts'
 import type { Memory } from '../memory.ts'
 import type { Warn } from '../warn.ts'
 import { footprintOf } from './footprint.ts'
@@ -55,7 +55,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   readonly holds: SenderHolds
   protected readonly concurrency: number
   readonly #context: QueueContext<M>
-  readonly #consumer: { readonly name: string }
+  readonly #consumer: NamedConsumer
   readonly #overheadBytes: number
   readonly #calls: PendingCalls
   /** Hands the inbox the messages that may begin. */
@@ -77,7 +77,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
 
   constructor(context: QueueContext<M>, { name, concurrency, overheadBytes, holds }: QueueOptions) {
     this.#context = context
-    this.#consumer = { name }
+    this.#consumer = { name, servesOnlyRequests: true }
     this.#overheadBytes = overheadBytes
     this.concurrency = concurrency
     this.holds = holds
@@ -149,6 +149,7 @@ export abstract class HandlerQueue<M, Item extends Delivery<M>> {
   protected abstract canHold(item: Item): boolean
 
   protected run(item: Item, ticket: Ticket, data: unknown, start: () => Promise<unknown> | undefined): void {
+    this.#consumer.servesOnlyRequests &&= this.isRequest(item)
     const call: HandlerCall = { consumer: this.#consumer, ticket, hasCalledLeave: false }
     const result = this.#context.drain.work.run(call, start)
     if (result === undefined) return this.#onCallEnded(0)

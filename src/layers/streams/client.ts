@@ -13,7 +13,7 @@ export const STREAMS_CLIENT: ClientDefinition<Client<unknown, StreamsEvent>> = {
 }
 
 function onEvent(event: StreamsEvent, context: ClientContext<unknown, StreamsCommand>): void {
-  if (event.type === 'flushed') return context.drain.onFlushed(event.agoMs)
+  if (event.type === 'flushed') return context.drain.onFlushed(event.waitedMs)
   if (event.type !== 'checkpoint') return warnAbout(event, context)
   const { name, checkpoint } = event
   context.intake.inbox.measure(name, (waitedMs) => context.post({ type: 'handled', name, checkpoint, waitedMs }))

@@ -10,8 +10,8 @@ export type StreamsEvent =
   | { readonly type: 'no-path'; readonly name: string; readonly instance: string; readonly cause: StallCause }
   /** Datagrams as large as the option `mtu` allows do not reach that peer, but small ones do. */
   | { readonly type: 'narrow'; readonly name: string; readonly mtu: number }
-  /** A long leave has ended, and delivered its last sends or publishes so long ago, or not at all. */
-  | { readonly type: 'flushed'; readonly agoMs: number }
+  /** A leave has ended. Peers that were owed sends or publishes have prolonged it by so much. */
+  | { readonly type: 'flushed'; readonly waitedMs: number }
   /** To be returned once that peer's earlier messages have been handled. */
   | { readonly type: 'checkpoint'; readonly name: string; readonly checkpoint: Checkpoint }
 

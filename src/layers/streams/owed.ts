@@ -4,26 +4,21 @@ import type { Connection } from './connection.ts'
 import type { Connections } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 
-/** After a shorter leave, the handlers of `close` have time enough. */
-const LONG_FLUSH_MS = 1000
+/** A silent peer gets so long even if it is owed nothing. */
+const USUAL_WAIT_MS = 1000
 
 export class OwedMessages {
   readonly #endpoint: Endpoint<Connection>
   readonly #connections: Connections
   readonly #leftAt: Instant
-  /** When a peer last got the rest of what it was owed. Undefined if none was owed anything. */
-  #settledAt: Instant | undefined
+  /** When the leave was last waiting for a peer that is owed messages. */
+  #waitedUntil: Instant
 
   constructor(endpoint: Endpoint<Connection>, connections: Connections, now: Instant) {
     this.#endpoint = endpoint
     this.#connections = connections
-    this.#leftAt = now
+    this.#leftAt = this.#waitedUntil = now
     for (const channel of endpoint.channels.values()) channel.countOwed()
-    if (endpoint.channels.values().some(({ owed }) => owed.size > 0)) this.#settledAt = now
-  }
-
-  has(name: string): boolean {
-    return this.#endpoint.channels.values().some(({ owed }) => owed.has(name))
   }
 
   /** See `Layer.owedMovedAt`. */
@@ -39,9 +34,10 @@ export class OwedMessages {
     return latest
   }
 
-  /** Follows an acknowledgement from a peer that was owed messages. */
-  onAck(name: string, now: Instant): void {
-    if (!this.has(name)) this.#settledAt = now
+  /** Precedes whatever may end the wait for a peer. */
+  noteWait(now: Instant): void {
+    const mayAnswer = (name: string): boolean => this.#connections.get(name)?.isRefused === false
+    if (this.#endpoint.channels.values().some(({ owed }) => owed.keys().some(mayAnswer))) this.#waitedUntil = now
   }
 
   /** Follows the last burst. */
@@ -54,7 +50,8 @@ export class OwedMessages {
           channel.handlers.onUnsent?.(name)
       }
     }
-    if (this.#settledAt !== undefined && now - this.#leftAt > LONG_FLUSH_MS)
-      context.emit({ type: 'flushed', agoMs: now - this.#settledAt })
+    this.noteWait(now)
+    const waitedMs = this.#waitedUntil - this.#leftAt - USUAL_WAIT_MS
+    if (waitedMs > 0) context.emit({ type: 'flushed', waitedMs })
   }
 }

@@ -95,6 +95,44 @@ describe.each(SMALL_SETUPS)('A leave (thread: $thread)', (setup) => {
     expect(jobs).toEqual({ accepted: times.length, done: times.length })
   })
 
+  it.each(['a message handler', 'a loop'])('lets %s share its progress with a slower one', async (way) => {
+    const { sim, names, members } = await startMembers({ options: () => ({ thread: setup.thread }) })
+    const [dispatcher, worker] = members
+    const done = []
+    const work = (ms) => new Promise<void>((resolve) => sim.at(sim.now + ms, resolve)).then(() => done.push(ms))
+    for (const ms of [5000, 10_000]) void WAYS[way].listen(worker, 'job', () => work(ms))
+    dispatcher.send(names[1], 'job')
+    await sim.run(100)
+    await sim.settle(worker.leave())
+    expect(done).toEqual([5000, 10_000])
+  })
+
+  it.each(['call', 'ask'])('gives no time to a long poll by %s() that returns and is repeated', async (how) => {
+    const { sim, names, worker, dispatcher, sleep, leave } = await start(setup, 'a method', 'a method', 0)
+    let polls = 0
+    const serve = () => (polls++ === 0 ? sleep(5000) : never())
+    if (how === 'call') worker.method('poll').handle(serve)
+    else worker.on('message', ({ reply }) => serve().then(() => reply(0)))
+    const caller = how === 'call' ? dispatcher.method('poll') : dispatcher
+    const poll = () => caller[how](names[1], 0, { timeoutMs: 60_000 }).then(poll, () => {})
+    void poll()
+    await sim.run(100)
+    expect((await leave()).tookMs).toBeLessThan(7300)
+    expect(polls).toBe(2)
+  })
+
+  it.each([
+    ['a message handler', [0, 5000]],
+    ['a method', [5000]],
+    ['a method', [0, 1000, 5500]],
+  ])('does not take %s with jobs at %j for a long poll', async (healthy, times) => {
+    const { sim, jobs, giveAfter, leave } = await start(setup, 'a method', healthy, 4000)
+    for (const ms of times) void giveAfter(ms)
+    await sim.run(100)
+    await leave()
+    expect(jobs).toEqual({ accepted: times.length, done: times.length })
+  })
+
   it('finishes the jobs that the member sends to itself', async () => {
     const { sim, names, worker, jobs, leave } = await start(setup, 'a method', 'a message handler', 2000)
     for (const step of range(100)) sim.at(sim.now + 100 * step, () => worker.send(names[1], 'job') && jobs.accepted++)

@@ -141,8 +141,8 @@ describe('Leaving senders', () => {
     expect(await terminate(100, 3000)).toEqual({ error: undefined, closed: 5 })
   })
 
-  it('have a second for the handlers of close after giving up, and then fail their process', async () => {
-    const { error, closed } = await terminate(Infinity, 900)
+  it('have that time after giving up too, and then fail their process', async () => {
+    const { error, closed } = await terminate(Infinity, 3000)
     expect([error, closed > 0]).toEqual([DROPPED, true])
   })
 })
