@@ -27,7 +27,7 @@ describe('A leaving sender', () => {
     },
   )
 
-  it.each([1500, 1600, 1700])('tells its only peer of the leave after an outage of %i ms', async (outageMs) => {
+  it.each([2400, 2500, 2600])('tells its only peer of the leave after an outage of %i ms', async (outageMs) => {
     const { sim, names, sender, seen, send } = await start(2)
     sim.partition([names[0]])
     sim.at(sim.now + outageMs, () => sim.heal())
