@@ -7,7 +7,12 @@ import { lineMaps } from './line-maps.mjs'
 import { pageScript } from './page-script.mjs'
 
 /** What `exports` in package.json offers. */
-export const LIBRARY_ENTRIES = ['src/index', 'src/adapters/socket.io', 'src/objects/index', 'src/tasks/index']
+export const LIBRARY_ENTRIES = [
+  'src/index',
+  'src/features/socket-io/index',
+  'src/features/objects/index',
+  'src/features/tasks/index',
+]
 export const SIMULATOR_ENTRIES = ['sim/index', 'sim/node/index', 'sim/backends/index', 'sim/arbitraries']
 
 /** The simulator gives each server of a backend its running copy of this module, which it recognises by the path. */
@@ -176,7 +181,7 @@ export function programs() {
 async function threadModule() {
   // The thread imports this module too, but starts no thread.
   const stub = { name: 'stub', load: (id) => (EMBEDDED.has(id) ? 'export const threadEntry = () => ""' : null) }
-  const input = sourceOf('src/net/thread/rollcall-thread')
+  const input = sourceOf('src/api/rollcall-thread')
   await using build = await rolldown({ ...COMMON, input, external: [], plugins: [stub, sources] })
   // Names are kept for stack traces.
   const minify = { compress: { keepNames: { function: true, class: true } }, mangle: false }

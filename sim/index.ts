@@ -55,6 +55,6 @@ export type { TestedCluster } from './service/host.ts'
 export type { DatagramHandler, JoinHandler, LeaveHandler, MomentHandler, SuspectHandler, WarningHandler } from './simulation/observations.ts'
 
 // The parts of the messages that `DatagramCodec` reads and writes.
-export type { HolderReport } from '../src/layers/lease/codec.ts'
-export type { Ack as StreamAck, Segment as StreamSegment } from '../src/layers/streams/codec.ts'
+export type { HolderReport } from '../src/features/lease/codec.ts'
+export type { Ack as StreamAck, Segment as StreamSegment } from '../src/features/shared/streams/codec.ts'
 export type { Address, ClaimState, Fingerprint, Given as CompareResult, Purpose as HelloPurpose, Wanted as CompareQuery } from '../src/protocol/types.ts'

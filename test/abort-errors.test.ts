@@ -1,6 +1,6 @@
 /** The errors have the shapes that these clients reject with. */
 import { expect, it } from 'vitest'
-import { isOnlyAbort } from '../src/thrown.ts'
+import { isOnlyAbort } from '../src/input/thrown.ts'
 
 const REASON = new Error('the term has ended')
 const BUG = new TypeError('rows is not iterable')

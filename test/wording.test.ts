@@ -1,6 +1,6 @@
 /** An operator who searches the manual for a printed message or its code must find it. */
 import { describe, expect, it } from 'vitest'
-import { statRules } from '../src/cluster/prometheus.ts'
+import { statRules } from '../src/api/prometheus.ts'
 import { read, repositoryFiles } from './repository.ts'
 import { NONSTANDARD } from './terms.ts'
 

@@ -1,4 +1,4 @@
-import { type Fields, flag, optional, problemsOf } from '../../src/checks.ts'
+import { type Fields, flag, optional, problemsOf } from '../../src/input/checks.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import { optionsOf } from '../kernel/options.ts'
 

@@ -1,5 +1,5 @@
 /** Converts the swarm results of earlier releases, so that only their reader knows what those lack. */
-import { isObject } from '../../src/checks.ts'
+import { isObject } from '../../src/input/checks.ts'
 import type { BackendCoverage } from '../play/backend-coverage.ts'
 import { KILL_WARNING } from '../play/checks/rollout.ts'
 import { type Exercised, NOTHING_EXERCISED } from '../play/exercised.ts'

@@ -2,7 +2,7 @@
  * Chooses the events that a failure shows. Each kind of event has a bounded list of its own, and the kinds take turns
  * to fill the excerpt, so thousands of calls cannot displace one lease term.
  */
-import { escaped } from '../../src/characters.ts'
+import { escaped } from '../../src/input/characters.ts'
 import { HealMessages } from './heal-messages.ts'
 
 /** By kind: how many lines it gets in each turn. Earlier kinds choose first. */

@@ -8,7 +8,7 @@
  * Two lanes of 32 bits in the manner of MurmurHash3, with integer operations only. It detects differences; it is not
  * cryptographic.
  */
-import { escaped } from '../../src/characters.ts'
+import { escaped } from '../../src/input/characters.ts'
 
 /** What became of a datagram. */
 export type Fate =

@@ -9,7 +9,7 @@
  *
  * The clock of a machine without clock options or commands is virtual time itself, to the last bit.
  */
-import { printed } from '../../src/checks.ts'
+import { printed } from '../../src/input/checks.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 

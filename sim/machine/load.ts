@@ -1,5 +1,5 @@
 /** What else a machine does: its processes wait for the processor whenever they would wake, and work more slowly. */
-import { type Field, number, optional } from '../../src/checks.ts'
+import { type Field, number, optional } from '../../src/input/checks.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import { latencyOf } from '../kernel/latency.ts'

@@ -1,5 +1,5 @@
 /** The rules that a cut can put into the input chain of a host, and what they do to a packet. */
-import { type Fields, flag, oneOf, optional } from '../../src/checks.ts'
+import { type Fields, flag, oneOf, optional } from '../../src/input/checks.ts'
 
 /** Turns a cut into a firewall rule on the receiving hosts. Without options, a cut drops every packet in one direction. */
 export interface CutOptions {

@@ -1,7 +1,7 @@
 /** The options of links: what each means, and which values it may have. */
 import {
   arrayOf, type Check, type Field, type Fields, isObject, number, objectOf, oneOf, optional, problem, problemList, problemsOf, required, single,
-} from '../../src/checks.ts'
+} from '../../src/input/checks.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { optionsOf } from '../kernel/options.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'

@@ -5,7 +5,7 @@
  * A link draws for every datagram whatever a handler says, so a handler shifts no draw: if it lets all pass, the run is the
  * same as without it.
  */
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import type { MessageKind } from '../../src/protocol/types.ts'
 import { isSlice, kindAt } from '../../src/wire/header.ts'
 import { SEALED_HEADER_BYTES } from '../../src/wire/limits.ts'

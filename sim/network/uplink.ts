@@ -1,5 +1,5 @@
 /** The one queue through which a host sends to all others. */
-import { type Fields, number, optional } from '../../src/checks.ts'
+import { type Fields, number, optional } from '../../src/input/checks.ts'
 import { Bottleneck } from './faulty-link.ts'
 import { HEADERS_BYTES } from './link-options.ts'
 

@@ -4,7 +4,7 @@
  *
  * Functions are replaced once, before the application is loaded: modules that keep a reference to one then keep the replacement.
  */
-import type { Timer } from '../../src/surroundings.ts'
+import type { Timer } from '../../src/runtime/surroundings.ts'
 import { sharedByCopies } from '../service/copies.ts'
 import { warnUnpatched } from '../service/guard/warn.ts'
 import type { NodeHost } from '../service/node.ts'

@@ -1,6 +1,6 @@
 /** The arguments of `checkProperty` for a property in a module: their types, validation and loading. */
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { type Fields, number, optional, problem, problemsOf } from '../../src/checks.ts'
+import { type Fields, number, optional, problem, problemsOf } from '../../src/input/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
 import { hasFields, optionsOf, withInherited } from '../kernel/options.ts'
 import { normalizeFields } from '../scenario/normalize.ts'

@@ -1,6 +1,6 @@
 /** Plays the steps that compete for a lease. It uses only the public API, and reports what it sees to the checkers. */
-import type { Cluster } from '../../src/cluster/cluster.ts'
-import type { Lease } from '../../src/layers/lease/lease.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
+import type { Lease } from '../../src/features/lease/lease.ts'
 import { firstHosts, isLeaseStep, type LeaseStep, type LeaseVoting, type Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 

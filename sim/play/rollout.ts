@@ -1,5 +1,5 @@
 /** The option `rollout`. */
-import { callable, type Check, number, optional } from '../../src/checks.ts'
+import { callable, type Check, number, optional } from '../../src/input/checks.ts'
 import { optionsOf } from '../kernel/options.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Simulation } from '../simulation/simulation.ts'

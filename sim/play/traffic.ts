@@ -1,6 +1,6 @@
 /** Plays the steps that send messages and set presence. It uses only the public API, and reports what it sees to the checkers. */
-import { isObject } from '../../src/checks.ts'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import { isObject } from '../../src/input/checks.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { messageOf } from '../../src/errors.ts'
 import type { ApiEvent, TrackedMessage } from '../checks/messages/events.ts'
 import {

@@ -1,7 +1,7 @@
 /** The short-lived ports from which a member starts new flows, as src/net/spare-sockets.ts opens them. */
 import { isIPv6 } from 'node:net'
 import type { Address } from '../../src/protocol/types.ts'
-import { FRESH_PORT_MS } from '../../src/surroundings.ts'
+import { FRESH_PORT_MS } from '../../src/runtime/surroundings.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import type { Machine, PortListener } from '../machine/machine.ts'
 import type { Network } from '../network/network.ts'

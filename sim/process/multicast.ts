@@ -4,7 +4,7 @@
  */
 import { isIPv4 } from 'node:net'
 import type { Address } from '../../src/protocol/types.ts'
-import type { Multicast, MulticastHandlers, MulticastOptions } from '../../src/surroundings.ts'
+import type { Multicast, MulticastHandlers, MulticastOptions } from '../../src/runtime/surroundings.ts'
 import { isWildcard } from '../machine/bound.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { Network } from '../network/network.ts'

@@ -1,7 +1,7 @@
 /** Where the error that failed a run was thrown. */
 import { relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { causeText } from '../../src/thrown.ts'
+import { causeText } from '../../src/input/thrown.ts'
 import { causeChain, userFrames } from '../kernel/errors.ts'
 
 const MAX_ERRORS = 4

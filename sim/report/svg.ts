@@ -1,5 +1,5 @@
 /** Text and numbers in a drawing. */
-import { escaped as spelledOut } from '../../src/characters.ts'
+import { escaped as spelledOut } from '../../src/input/characters.ts'
 import { pageTime } from './time-scale.ts'
 
 const ELLIPSIS_WIDTH = 12

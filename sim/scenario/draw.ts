@@ -5,7 +5,7 @@
  * Everything drawn stays within what the protocol promises: at least one seed runs in the end, all repair mechanisms are on, and
  * all faults end. Now and then a second process starts under a name in use, and it ends if the other is still there.
  */
-import { number } from '../../src/checks.ts'
+import { number } from '../../src/input/checks.ts'
 import type { ProtocolOptions } from '../../src/cluster/options.ts'
 import { type Profile, profileSettings } from '../../src/protocol/settings/settings.ts'
 import { SimulationError } from '../kernel/errors.ts'

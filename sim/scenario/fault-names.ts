@@ -1,5 +1,5 @@
 /** Checks the names of faults. There are too many to find the right one in a list, so a near miss gets a suggestion. */
-import { type Check, nearest, oneOf, problem } from '../../src/checks.ts'
+import { type Check, nearest, oneOf, problem } from '../../src/input/checks.ts'
 
 /** The name that was probably meant, also by a longer word such as `deployment`. Undefined if none is near, or `typed` is one. */
 export function meantFault(typed: unknown, names: readonly string[]): string | undefined {

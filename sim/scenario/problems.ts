@@ -1,6 +1,6 @@
 /** Keeps the refusal of a scenario quick and short, however much is wrong with it. */
-import { escaped } from '../../src/characters.ts'
-import { type Check, problemList } from '../../src/checks.ts'
+import { escaped } from '../../src/input/characters.ts'
+import { type Check, problemList } from '../../src/input/checks.ts'
 import { SimulationError } from '../kernel/errors.ts'
 
 const MAX_PROBLEMS = 20

@@ -1,5 +1,5 @@
 /** A service with all that it takes to play and to judge it, as one value: what `rollcall-sim --service` reads from a file. */
-import { callable, type Check, type Fields, isObject, objectOf, optional, required } from '../../src/checks.ts'
+import { callable, type Check, type Fields, isObject, objectOf, optional, required } from '../../src/input/checks.ts'
 import { constraintsCheck, type DrawConstraints } from '../scenario/constraints.ts'
 import { PLAY_FIELDS, type PlayOptions } from '../play/options.ts'
 import { PROPERTY_FIELDS } from './options.ts'

@@ -1,7 +1,7 @@
 /** Warns of a test that awaits a member's promise while no run lets time pass, and so would hang without a word. */
 import timers from 'node:timers'
 import { types } from 'node:util'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { warnOfTest } from '../kernel/warnings.ts'
 import { isPending } from '../service/activity.ts'
 import { mainProcess } from '../service/main-process.ts'

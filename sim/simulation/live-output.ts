@@ -1,5 +1,5 @@
 /** The option `output`: prints what hosts write, on the test's own streams. */
-import { escaped } from '../../src/characters.ts'
+import { escaped } from '../../src/input/characters.ts'
 import { CLEAR_LINE } from '../../src/cli/text.ts'
 import { timeText } from '../kernel/excerpt.ts'
 import { withoutSecrets } from '../kernel/secrets.ts'

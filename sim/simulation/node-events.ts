@@ -1,5 +1,5 @@
-/** Types for `once()` and `on()` of `node:events` with a simulation. src/cluster/node-events.ts explains the order of the overloads. */
-import type { IterationOptions, Untyped } from '../../src/cluster/node-events.ts'
+/** Types for `once()` and `on()` of `node:events` with a simulation. src/api/node-events.ts explains the order of the overloads. */
+import type { IterationOptions, Untyped } from '../../src/api/node-events.ts'
 import type { SimulationEvents } from './handlers.ts'
 import type { Simulation } from './simulation.ts'
 

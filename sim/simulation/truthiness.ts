@@ -1,5 +1,5 @@
 /** What the condition of `runUntil` may return. */
-import { isThenable } from '../../src/checks.ts'
+import { isThenable } from '../../src/input/checks.ts'
 
 /** Any value but a promise. */
 export type Truthiness =

@@ -3,12 +3,12 @@
  * made, and a function that runs it. The parser turns text into data, and leaves it to whoever takes the data to check it.
  */
 import { parseArgs } from 'node:util'
-import { escapedLines } from '../characters.ts'
-import { nearest, number, problemsOf } from '../checks.ts'
+import { escapedLines } from '../input/characters.ts'
+import { nearest, number, problemsOf } from '../input/checks.ts'
 import { withoutJoinedKeys, withoutWholeKeys, withShortLines } from '../errors.ts'
-import { causeText } from '../thrown.ts'
+import { causeText } from '../input/thrown.ts'
 import { parseDuration } from '../input/duration.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from '../runtime/surroundings.ts'
 import type { Output } from './text.ts'
 
 export type Status = 'passed' | 'safety' | 'unreached' | 'usage' | 'liveness' | 'crash' | 'unproven' | 'hash' | 'interrupted'

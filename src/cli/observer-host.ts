@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { bindSocket } from '../net/socket.ts'
 import { familyOf } from '../runtime/own-address.ts'
 import type { Seed } from '../runtime/seeds.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from '../runtime/surroundings.ts'
 import { addressesOf } from './targets.ts'
 
 /** A name that hangs must not hold up the other seeds. */

@@ -1,7 +1,7 @@
 /** The program as a function of its words: finds the command, helps, and turns whatever is thrown into a message and a status. */
 import { createRequire } from 'node:module'
-import { escaped } from '../characters.ts'
-import { thrownText } from '../thrown.ts'
+import { escaped } from '../input/characters.ts'
+import { thrownText } from '../input/thrown.ts'
 import { fixedWord } from '../input/text.ts'
 import { type Argument, type Command, type Console, notKnown, type Status, STATUSES, UsageError } from './command.ts'
 import { print, widthOf, wrapped } from './text.ts'

@@ -1,5 +1,5 @@
 /** What `watch` shows on a terminal: a table of the members, those with trouble first, and below it what happened last. */
-import { escaped } from '../characters.ts'
+import { escaped } from '../input/characters.ts'
 import { cellsOf, cut } from './cells.ts'
 import { EventColumns, type EventRow } from './event-columns.ts'
 import { columns, counted, duration } from './text.ts'

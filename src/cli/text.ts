@@ -1,5 +1,5 @@
 /** Text for terminals: lines that fit a width, tables, readable numbers and names, and a line that shows progress. */
-import { escapedJson } from '../characters.ts'
+import { escapedJson } from '../input/characters.ts'
 import { cellsOf, fittingStart } from './cells.ts'
 
 /** The part of `process.stdout` that is used. */

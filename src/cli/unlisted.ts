@@ -1,7 +1,7 @@
 /** Finds members that reply, but that no other member lists. Only their peers can tell: every member lists itself. */
 import { saysLiving } from '../protocol/members/precedence.ts'
 import type { Address, Claim, Life } from '../protocol/types.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from '../runtime/surroundings.ts'
 import type { ListOptions } from './survey/list-request.ts'
 import { ListSurvey, STRAGGLER_MS } from './survey/lists.ts'
 import { listsAsLiving, type MemberList } from './survey/sides.ts'

@@ -1,6 +1,6 @@
 /** Decides when the event `change` is emitted. */
-import type { Member } from '../client/member.ts'
-import { inStartContext, type Surroundings, type Timer } from '../surroundings.ts'
+import type { Member } from './base/member.ts'
+import { inStartContext, type Surroundings, type Timer } from '../runtime/surroundings.ts'
 
 /** Beside the metadata, these make a change of this member. */
 const OWN_FIELDS = ['instance', 'address', 'busy', 'leaving'] as const

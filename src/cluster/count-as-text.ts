@@ -1,9 +1,9 @@
 /** The warning for `waitFor(process.env.MIN_MEMBERS)`. Options take numbers as text, but here text is a name. */
-import type { Member } from '../client/member.ts'
+import type { Member } from './base/member.ts'
 import { RollcallError } from '../errors.ts'
 import { numeric } from '../input/normalize.ts'
 import type { Warnings } from '../runtime/warnings.ts'
-import type { Surroundings, Timer } from '../surroundings.ts'
+import type { Surroundings, Timer } from '../runtime/surroundings.ts'
 
 /** A member without peers cannot see how those are named, so it gives one that is named "1" this long to arrive. */
 const ALONE_MS = 10_000

@@ -1,6 +1,6 @@
 /** The options that find peers without a list of seeds, and what they require of the other options. */
-import { hiddenAt } from '../characters.ts'
-import { type Field, oneOf, optional, printed, single } from '../checks.ts'
+import { hiddenAt } from '../input/characters.ts'
+import { type Field, oneOf, optional, printed, single } from '../input/checks.ts'
 import { unquote } from '../input/text.ts'
 import { DISCOVER_SCOPES, type DiscoverScope } from '../runtime/port.ts'
 

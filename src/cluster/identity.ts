@@ -1,12 +1,12 @@
 /** This member's own name, instance and metadata. */
-import { atOnce } from '../checks.ts'
+import { atOnce } from '../input/checks.ts'
 import { RollcallError } from '../errors.ts'
 import { hexDigits } from '../protocol/tools/random.ts'
 import type { Incarnation, Instance } from '../protocol/types.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from '../runtime/surroundings.ts'
 import { decodeMetadata, encodeMetadata, type Metadata } from '../wire/metadata.ts'
 import { isName } from '../wire/text.ts'
-import { type Member, memberOf } from '../client/member.ts'
+import { type Member, memberOf } from './base/member.ts'
 import type { ResolvedOptions } from './options.ts'
 
 /** This member's own metadata, checked when it is set and shown here as the others will see it. */

@@ -1,9 +1,9 @@
 /** The keys of a member, to be added, used and removed while the cluster runs, one member at a time. */
-import { printed } from '../checks.ts'
-import { refuseExtra } from '../client/ignored-arguments.ts'
+import { printed } from '../input/checks.ts'
+import { refuseExtra } from './base/ignored-arguments.ts'
 import { RollcallError } from '../errors.ts'
 import { fixedWord } from '../input/text.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from '../runtime/surroundings.ts'
 import type { RingKey } from '../wire/cipher.ts'
 import { KeyRing, type Sealing, SEALINGS } from '../wire/key-ring.ts'
 import { type KeyInput, readKey } from '../wire/read-key.ts'

@@ -1,5 +1,5 @@
 /** How a `new Cluster()` in a simulated program finds its host. */
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from '../runtime/surroundings.ts'
 
 /** What a simulated host provides for one cluster. */
 export interface Placement {

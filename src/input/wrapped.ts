@@ -1,5 +1,5 @@
 /** Objects that keep their contents outside their fields would pass for empty options, and so for a member without a key. */
-import { isObject, isThenable } from '../checks.ts'
+import { isObject, isThenable } from './checks.ts'
 import { RollcallError } from '../errors.ts'
 import { typeTag } from './realm.ts'
 

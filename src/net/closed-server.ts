@@ -7,7 +7,7 @@
 import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import type { Server, Socket } from 'node:net'
 import { addressText } from '../protocol/types.ts'
-import type { ServerCloseListener } from '../surroundings.ts'
+import type { ServerCloseListener } from '../runtime/surroundings.ts'
 import { wrapMethod } from './wrap.ts'
 
 /** For a connection whose reply has already promised keep-alive. A busy client sends another request by then. */

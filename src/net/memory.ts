@@ -2,7 +2,7 @@
 import { totalmem } from 'node:os'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
 import type { MemoryLimits } from '../protocol/tools/memory.ts'
-import type { Collections, HeapUse } from '../surroundings.ts'
+import type { Collections, HeapUse } from '../runtime/surroundings.ts'
 
 const MIB = 1024 * 1024
 

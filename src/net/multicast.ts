@@ -5,7 +5,7 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { networkInterfaces } from 'node:os'
 import type { Address } from '../protocol/types.ts'
-import type { Multicast, MulticastHandlers, MulticastOptions } from '../surroundings.ts'
+import type { Multicast, MulticastHandlers, MulticastOptions } from '../runtime/surroundings.ts'
 import { immediateHost, takeAsIs, withoutMark } from './lookup.ts'
 import { closeSocket, isBlocked } from './spare-sockets.ts'
 

@@ -3,7 +3,7 @@
  * The servers of `node:http`, `node:https`, `node:tls` and `node:http2` all end in `net.Server`, except under Bun.
  */
 import { Server } from 'node:net'
-import type { ProcessServers, ServerCloseListener } from '../surroundings.ts'
+import type { ProcessServers, ServerCloseListener } from '../runtime/surroundings.ts'
 import { closeIdleConnections, followClose } from './closed-server.ts'
 import { wrapMethod } from './wrap.ts'
 

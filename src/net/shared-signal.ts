@@ -5,7 +5,7 @@
  */
 import type { EventEmitter } from 'node:events'
 import { constants } from 'node:os'
-import type { LeaveSignal } from '../surroundings.ts'
+import type { LeaveSignal } from '../runtime/surroundings.ts'
 import { wrapMethod } from './wrap.ts'
 
 /** Copies of rollcall in one process recognise each other's listeners by this key, so it must never change. */

@@ -3,7 +3,7 @@
  * buffer and starts its own NAT flows. Peers accept them as they accept a member behind address translation.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
-import { FRESH_PORT_MS } from '../surroundings.ts'
+import { FRESH_PORT_MS } from '../runtime/surroundings.ts'
 import { socketType } from './ip.ts'
 import { immediateHost, takeAsIs } from './lookup.ts'
 

@@ -2,7 +2,7 @@
 import type { SrvRecord } from 'node:dns'
 import { setMaxListeners } from 'node:events'
 import type { Address } from '../protocol/types.ts'
-import type { KnownTargets } from '../surroundings.ts'
+import type { KnownTargets } from '../runtime/surroundings.ts'
 import { canonicalIp } from './ip.ts'
 import { isNegative, isReply, NameServers } from './name-servers.ts'
 import { candidates, readHosts, readSearchRules } from './resolver-config.ts'

@@ -5,7 +5,7 @@ import { chmod, type FileHandle, lchown, open, readdir, readlink, realpath, rena
 import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { decodeText } from '../input/text.ts'
-import type { StoredFile } from '../surroundings.ts'
+import type { StoredFile } from '../runtime/surroundings.ts'
 
 const TEMPORARY_SUFFIX = /^\.[\da-f]{12}\.tmp$/
 

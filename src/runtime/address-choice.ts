@@ -1,7 +1,7 @@
 import type { RollcallError } from '../errors.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import type { Address } from '../protocol/types.ts'
-import type { Surroundings, Transport } from '../surroundings.ts'
+import type { Surroundings, Transport } from './surroundings.ts'
 import { AddressRest, betterAddress, type Family, familyOf, presentAddress, unreachedError } from './own-address.ts'
 import type { RuntimeOptions } from './port.ts'
 

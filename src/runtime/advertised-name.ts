@@ -1,5 +1,5 @@
 /** Follows the DNS record of `advertise.host`, but only while peers cannot reach this member: the name may also fail over. */
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from './surroundings.ts'
 import { isHost } from '../wire/fields.ts'
 import type { Endpoint } from './endpoint.ts'
 import { advertisedAddress } from './families.ts'

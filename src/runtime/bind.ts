@@ -1,6 +1,6 @@
 import { lookupCause, reasonOf, RollcallError } from '../errors.ts'
 import { type Address, isLoopback } from '../protocol/types.ts'
-import type { Surroundings, Transport, TransportHandlers } from '../surroundings.ts'
+import type { Surroundings, Transport, TransportHandlers } from './surroundings.ts'
 import { isHost } from '../wire/fields.ts'
 import { advertisedAddress, preferredAddress } from './families.ts'
 import { LoopbackPair } from './loopback-pair.ts'

@@ -1,6 +1,6 @@
 /** Chooses among the addresses of a host name that has both IPv4 and IPv6, as `localhost` has on most machines. */
 import { type Address, isLoopback } from '../protocol/types.ts'
-import type { Transport } from '../surroundings.ts'
+import type { Transport } from './surroundings.ts'
 import { type Family, familyOf, isLiteral } from './own-address.ts'
 
 type Addresses = readonly [string, ...string[]]

@@ -1,5 +1,5 @@
 import type { Address, Message } from '../protocol/types.ts'
-import type { Transport } from '../surroundings.ts'
+import type { Transport } from './surroundings.ts'
 import { familyOf } from './own-address.ts'
 
 /**

@@ -6,7 +6,7 @@
 import { BlockList, isIP, isIPv4 } from 'node:net'
 import { RollcallError } from '../errors.ts'
 import { type Address, addressText } from '../protocol/types.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from './surroundings.ts'
 
 /** What others say: see `EngineEvent`. */
 interface Seen {

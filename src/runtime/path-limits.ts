@@ -2,7 +2,7 @@
 import { RollcallError } from '../errors.ts'
 import type { PathLimits } from '../protocol/layer.ts'
 import { isLoopback } from '../protocol/types.ts'
-import type { Surroundings, Transport } from '../surroundings.ts'
+import type { Surroundings, Transport } from './surroundings.ts'
 import { DATAGRAM_LIMIT, IP_HEADERS_BYTES, LARGE_DATAGRAM_LIMIT } from '../wire/limits.ts'
 
 type Machine = Pick<Surroundings, 'owns' | 'loopbackMtu' | 'interfaceMtu'>

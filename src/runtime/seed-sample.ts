@@ -1,5 +1,5 @@
 /** Chooses the seeds of one round from what the `seeds` function returned. */
-import { printed } from '../checks.ts'
+import { printed } from '../input/checks.ts'
 import { seedList } from '../input/address.ts'
 import { alternating } from './families.ts'
 import { seedFault } from './seeds.ts'

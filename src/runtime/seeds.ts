@@ -1,11 +1,11 @@
 /** Seeds: how they are written (`host`, `host:port`, an address in brackets, `srv:name`, `dns+name`), and what they stand for. */
-import { hiddenAt } from '../characters.ts'
+import { hiddenAt } from '../input/characters.ts'
 import { mayHoldKey, OVERLONG } from '../errors.ts'
 import { hasRemark, hostAmbiguity } from '../input/address.ts'
 import { isCloudQuery } from '../input/cloud-query.ts'
 import { hasVariable } from '../input/list.ts'
 import type { Address } from '../protocol/types.ts'
-import type { KnownTargets, Surroundings } from '../surroundings.ts'
+import type { KnownTargets, Surroundings } from './surroundings.ts'
 import { isLiteral } from './own-address.ts'
 
 /** The port of members and seeds for which none is given. */

@@ -1,7 +1,7 @@
 /** Warnings about datagrams that the system refuses. Their text holds on every platform, so simulated runs are the same on all. */
 import { reasonOf, RollcallError } from '../errors.ts'
 import { type Address, addressText } from '../protocol/types.ts'
-import type { Transport } from '../surroundings.ts'
+import type { Transport } from './surroundings.ts'
 import { ALLOW_NET } from './net-permission.ts'
 
 const BLACKHOLE =

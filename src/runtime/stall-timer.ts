@@ -1,5 +1,5 @@
 /** A timeout for waiting on others, which leaves out the time in which this process did not run. */
-import type { Surroundings, Timer } from '../surroundings.ts'
+import type { Surroundings, Timer } from './surroundings.ts'
 
 /** A timer that is this late shows a stall. It is also the shortest interval between two checks. */
 const STALL_MS = 100

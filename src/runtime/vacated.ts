@@ -5,7 +5,7 @@
 import type { Engine } from '../protocol/engine.ts'
 import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import { type Address, sameAddress } from '../protocol/types.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { Surroundings } from './surroundings.ts'
 
 const HOSTS_LIMIT = 1024
 

@@ -1,6 +1,6 @@
 /** A loop over `events()` that ends early reports the messages that nobody else gets. */
 import { describe, expect, it } from 'vitest'
-import { range } from '../layers/topics/support.ts'
+import { range } from '../features/topics/support.ts'
 import { startMembers, warningsOf } from '../support/members.ts'
 
 describe.each([false, true])('A loop over events(), with thread: %s,', (thread) => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
-import { KEYS } from '../layers/topics/support.ts'
+import { KEYS } from '../features/topics/support.ts'
 import { askWhy, hostOf, OPERATOR, OPERATOR_OPTIONS } from '../programs/why/ask.ts'
 
 describe.each(sample(KEYS))('%s', (_title, keys) => {

@@ -1,7 +1,7 @@
 /** What of the facade depends on moments that no network brings about by itself; the rest is in the contract suite. */
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import type { StartOptions } from '../../src/cluster/start.ts'
 import { keyOptionsOf, newRing } from '../../src/cluster/keys.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'

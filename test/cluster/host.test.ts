@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { SeedLookUps } from '../../src/runtime/joining/seed-lookups.ts'
 import { parseSeed, type Seed } from '../../src/runtime/seeds.ts'
 import { FakeSurroundings, FakeTransport, settle, systemError } from './fakes.ts'

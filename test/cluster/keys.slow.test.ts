@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import type { RollcallError } from '../../src/errors.ts'
 import type { Incarnation, Instance, Message } from '../../src/protocol/types.ts'

@@ -2,7 +2,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { range } from '../layers/topics/support.ts'
+import { range } from '../features/topics/support.ts'
 import { startMembers, warningsOf } from '../support/members.ts'
 
 async function loop(member, body) {

@@ -1,6 +1,6 @@
 /** A cluster that observes: what its user sees, and what the members do not. */
 import { describe, expect, it } from 'vitest'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { Town } from './virtual-clusters.ts'
 
 interface Watched {

@@ -1,6 +1,6 @@
 /** A restart under the old name at another port, on a machine that lives: the old address refuses, and nobody has to wait. */
 import { describe, expect, it } from 'vitest'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { Town } from './virtual-clusters.ts'
 
 async function crashed(): Promise<{ readonly town: Town; readonly first: Cluster; readonly told: readonly string[] }> {

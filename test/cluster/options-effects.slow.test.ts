@@ -1,6 +1,6 @@
 /** What each option changes: the same with one value and with another. A new option without its effect here does not compile. */
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import type { LeaveOptions } from '../../src/cluster/leave.ts'
 import type { StartOptions } from '../../src/cluster/start.ts'
 import type { WaitOptions } from '../../src/cluster/waits.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { printed } from '../../src/checks.ts'
+import { printed } from '../../src/input/checks.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { RollcallError } from '../../src/errors.ts'
 import { type Profile, PROFILES, profileSettings, SETTING_NAMES, SETTING_RULES, type Settings } from '../../src/protocol/settings/settings.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { FakeSurroundings, outcome } from './fakes.ts'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 
 async function whole(members = 12): Promise<Simulation> {
   const sim = new Simulation({ seed: 7, members, network: { latencyMs: [0.2, 1] } })

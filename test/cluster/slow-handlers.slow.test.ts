@@ -1,7 +1,7 @@
 /** The one rule for the pending calls of subscribers and `message` handlers. In the simulator, they may hold 128 MiB. */
 import { describe, expect, it } from 'vitest'
-import { footprintOf } from '../../src/client/intake/footprint.ts'
-import { MIB, range } from '../layers/topics/support.ts'
+import { footprintOf } from '../../src/features/shared/intake/footprint.ts'
+import { MIB, range } from '../features/topics/support.ts'
 import { startMembers, warningsOf } from '../support/members.ts'
 
 const BODY = new Uint8Array(1_000_000)

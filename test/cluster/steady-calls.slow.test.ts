@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
-import { KEYS } from '../layers/topics/support.ts'
+import { KEYS } from '../features/topics/support.ts'
 
 const VOTERS = ['m0', 'm1', 'm2']
 

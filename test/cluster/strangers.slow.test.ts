@@ -1,6 +1,6 @@
 /** What a stranger, or a member that does not mean well, drives up to its limit where no other test does. */
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { SEED_ADDRESSES_LIMIT } from '../../src/runtime/seeds.ts'
 import { WARNINGS_PER_KIND } from '../../src/runtime/warnings.ts'
 import { DOUBTED_LIMIT, DOUBTS_PER_SECOND } from '../../src/protocol/detection/detector.ts'

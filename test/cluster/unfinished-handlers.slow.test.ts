@@ -1,6 +1,6 @@
 /** Correct programs that the tracking of open work must not harm. */
 import { describe, expect, it } from 'vitest'
-import { range } from '../layers/topics/support.ts'
+import { range } from '../features/topics/support.ts'
 import { startMembers, warningsOf } from '../support/members.ts'
 
 const never = () => new Promise(() => {})

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createEmitter } from '../../src/adapters/socket.io.ts'
+import { createEmitter } from '../../src/features/socket-io/index.ts'
 import { Cluster } from '../../src/index.ts'
 import { Town } from './virtual-clusters.ts'
 

@@ -1,10 +1,10 @@
 /** Clusters over the virtual network, and strangers among them who write whatever datagrams they like. */
 import { VirtualProcess } from '../../sim/process/process.ts'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import type { Address, Claim, Instance, Life, Message, Packet, Update } from '../../src/protocol/types.ts'
-import type { Transport } from '../../src/surroundings.ts'
+import type { Transport } from '../../src/runtime/surroundings.ts'
 import { claim, CODEC } from '../protocol/support.ts'
 import { VirtualWorld } from '../sim/virtual-world.ts'
 

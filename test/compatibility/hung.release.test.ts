@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { KEYS } from '../layers/topics/support.ts'
+import { KEYS } from '../features/topics/support.ts'
 import { Fleet } from './fleet.ts'
 import { cli, LAST_RELEASE, LIMIT, temporaryFolder } from './releases.ts'
 

@@ -1,7 +1,7 @@
 /** The lease's generated scenarios, with the lease layer of the last release in some members. */
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { LEASE } from '../../src/layers/lease/layer.ts'
-import { playGenerated } from '../layers/lease/generated.ts'
+import { LEASE } from '../../src/features/lease/layer.ts'
+import { playGenerated } from '../features/lease/generated.ts'
 import { startMembers } from '../support/members.ts'
 import { LAST_RELEASE, LIMIT, loadInternal, rootOf } from './releases.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { KEYS } from '../layers/topics/support.ts'
+import { KEYS } from '../features/topics/support.ts'
 import { Fleet, type MemberProcess } from './fleet.ts'
 import { LAST_RELEASE, LIMIT, type Version } from './releases.ts'
 

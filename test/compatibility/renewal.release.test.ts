@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { RENEW_AFTER_DATAGRAMS } from '../../src/wire/key-ring.ts'
-import { range, WITH_KEYS } from '../layers/topics/support.ts'
+import { range, WITH_KEYS } from '../features/topics/support.ts'
 import { advanceCounter, exchange, expectedOf, troubleOf } from '../wire/renewal.ts'
 import { LAST_RELEASE, LIMIT, load } from './releases.ts'
 

@@ -1,13 +1,13 @@
 /** Hosts of the last release beside current ones. The simulated ones run its tasks on a current member. */
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createTasks } from '../../src/tasks/index.ts'
+import { createTasks } from '../../src/features/tasks/index.ts'
 import { IS_FULL } from '../full.ts'
 import { podName } from '../ordinary.ts'
 import { expectSmoothReplacement, processHosts } from '../processes/task-hosts.ts'
 import { answersNode } from '../sim/node/hosts.ts'
-import { hostsOf, NAMES, urls } from '../tasks/hosts.ts'
-import { noOverlap, onceAfterHeal } from '../tasks/properties.ts'
+import { hostsOf, NAMES, urls } from '../features/tasks/hosts.ts'
+import { noOverlap, onceAfterHeal } from '../features/tasks/properties.ts'
 import { LAST_RELEASE, load, rootOf } from './builds.ts'
 
 const last = load(LAST_RELEASE, 'rollcall/tasks')

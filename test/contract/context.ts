@@ -1,7 +1,7 @@
 /** What an `AsyncLocalStorage` holds in the user's code, while requests call the cluster. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { KEYS } from '../layers/topics/support.ts'
+import { KEYS } from '../features/topics/support.ts'
 import { type ContractDriver, type ContractWorld, stage } from './world.ts'
 
 /** Adding it gives a warning at once. */

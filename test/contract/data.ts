@@ -1,6 +1,6 @@
 /** Every path that carries the service's data delivers it in the same form. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createObjects } from '../../src/objects/index.ts'
+import { createObjects } from '../../src/features/objects/index.ts'
 import { type ContractDriver, stage } from './world.ts'
 
 const PATIENT = { timeoutMs: 10_000 }

@@ -1,6 +1,6 @@
 /** The table "What success promises" of messaging.md: each call, with a slow, a hung and a leaving receiver. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MIB, range } from '../layers/topics/support.ts'
+import { MIB, range } from '../features/topics/support.ts'
 import { ordinaryOptions } from '../ordinary.ts'
 import type { ContractDriver, ContractWorld } from './world.ts'
 

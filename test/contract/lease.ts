@@ -1,6 +1,6 @@
-/** Leases without network faults. The guarantees under faults are in test/layers/lease. */
+/** Leases without network faults. The guarantees under faults are in test/features/lease. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { KEYS } from '../layers/topics/support.ts'
+import { KEYS } from '../features/topics/support.ts'
 import { type ContractDriver, type ContractWorld, stage } from './world.ts'
 
 const PATIENT = { probeIntervalMs: 1000, probeTimeoutMs: 500, suspicionFactor: 4 }

@@ -1,4 +1,4 @@
-/** A pool over each kind of member. test/pool has its rules, in virtual time. */
+/** A pool over each kind of member. test/features/pool has its rules, in virtual time. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ContractDriver, type ContractWorld, stage } from './world.ts'

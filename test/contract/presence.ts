@@ -1,6 +1,6 @@
-/** Presence without network faults. The other guarantees are in test/layers/presence. */
+/** Presence without network faults. The other guarantees are in test/features/presence. */
 import { expect, it, onTestFinished } from 'vitest'
-import { KEYS, range } from '../layers/topics/support.ts'
+import { KEYS, range } from '../features/topics/support.ts'
 import { type ContractDriver, next, stage } from './world.ts'
 
 const PATIENT = { probeIntervalMs: 1000, probeTimeoutMs: 500, suspicionFactor: 4 }

@@ -1,6 +1,6 @@
-/** The guarantees of topics that need no network faults. The others are in test/layers/topics. */
+/** The guarantees of topics that need no network faults. The others are in test/features/topics. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { KEYS, MIB, range, record } from '../layers/topics/support.ts'
+import { KEYS, MIB, range, record } from '../features/topics/support.ts'
 import { type ContractDriver, type ContractWorld, next } from './world.ts'
 
 /** A false positive on a busy machine would be a gap. */

@@ -1,6 +1,6 @@
 /** What the contract suite needs of a world, so that the same sentences hold over real sockets and over the simulated network. */
 import type { Cluster, ClusterEvents, ClusterOptions, Member } from '../../src/index.ts'
-import type { Surroundings } from '../../src/surroundings.ts'
+import type { Surroundings } from '../../src/runtime/surroundings.ts'
 
 /** Stands in for that of the process. */
 export type ProcessMemory = Pick<Surroundings, 'memoryLimits' | 'heap'>

@@ -1,4 +1,4 @@
-/** Each recipe that reads its peers' metadata, beside stray members. test/adapters has the pools that need a package. */
+/** Each recipe that reads its peers' metadata, beside stray members. test/features/socket-io has the pools that need a package. */
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'

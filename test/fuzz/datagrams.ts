@@ -5,7 +5,7 @@
  *
  * All comes from one stream of random numbers, so a seed is a whole attack.
  */
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
 import type { Address, Life, MessageKind, Packet } from '../../src/protocol/types.ts'
 import { putUint16, writeId } from '../../src/wire/bytes.ts'

@@ -4,10 +4,10 @@
  */
 import { packetKind } from '../../sim/network/packets.ts'
 import { VirtualProcess } from '../../sim/process/process.ts'
-import type { Cluster } from '../../src/cluster/cluster.ts'
-import { KINDS } from '../../src/layers/index.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import type { Address, Instance, Life, Message } from '../../src/protocol/types.ts'
-import type { BindOptions, Transport, TransportHandlers } from '../../src/surroundings.ts'
+import type { BindOptions, Transport, TransportHandlers } from '../../src/runtime/surroundings.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 import { clusterTag, isSlice } from '../../src/wire/header.ts'
 import { RingKey } from '../../src/wire/cipher.ts'

@@ -2,9 +2,9 @@
  * Streams with valid addressing and numbering, which random datagrams rarely have. They carry mutated copies of the
  * members' own frames, and so reach the reassembler and the decoders of every channel.
  */
-import { CHANNELS } from '../../src/layers/streams/channel.ts'
-import { type ChannelMessage, Reassembler, Segmenter } from '../../src/layers/streams/chunks.ts'
-import type { Segment } from '../../src/layers/streams/codec.ts'
+import { CHANNELS } from '../../src/features/shared/streams/channel.ts'
+import { type ChannelMessage, Reassembler, Segmenter } from '../../src/features/shared/streams/chunks.ts'
+import type { Segment } from '../../src/features/shared/streams/codec.ts'
 import { type Dice, Ring } from './datagrams.ts'
 
 export class ForgedStreams {

@@ -1,6 +1,6 @@
 /** Keeps track of all that a cluster takes from its surroundings, whether or not it keeps the process alive. */
-import type { Surroundings } from '../../src/surroundings.ts'
-import type { Threads } from '../../src/thread/link.ts'
+import type { Surroundings } from '../../src/runtime/surroundings.ts'
+import type { Threads } from '../../src/runtime/thread/link.ts'
 
 export class Resources {
   readonly surroundings: Surroundings & Threads

@@ -1,6 +1,6 @@
 /** The model demands a rejected leave where messages are stuck, and permits none elsewhere. */
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Drain } from '../../src/client/drain/drain.ts'
+import { Drain } from '../../src/cluster/drain/drain.ts'
 import { RollcallError } from '../../src/index.ts'
 import { play } from './play.ts'
 

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { VirtualProcess } from '../../sim/process/process.ts'
 import type { CodeOwner } from '../../sim/service/owner.ts'
 import { sharedSurroundings } from '../../sim/service/surroundings.ts'
-import type { Surroundings } from '../../src/surroundings.ts'
-import type { Threads } from '../../src/thread/link.ts'
+import type { Surroundings } from '../../src/runtime/surroundings.ts'
+import type { Threads } from '../../src/runtime/thread/link.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
-import { builtSurroundings } from '../thread/built-thread.ts'
+import { builtSurroundings } from '../runtime/thread/built-thread.ts'
 
 export type Host = 'subject' | 'peer' | 'bystander'
 

@@ -18,8 +18,8 @@ import type { ContractDriver, ContractWorld, ProcessMemory } from '../contract/w
 import { QUICK } from '../contract/world.ts'
 import type { ClusterOptions } from '../../src/index.ts'
 import { Cluster } from '../../src/index.ts'
-import type { Surroundings } from '../../src/surroundings.ts'
-import { builtSurroundings } from '../thread/built-thread.ts'
+import type { Surroundings } from '../../src/runtime/surroundings.ts'
+import { builtSurroundings } from '../runtime/thread/built-thread.ts'
 
 class UdpContractWorld implements ContractWorld {
   readonly uncaught: unknown[] = []

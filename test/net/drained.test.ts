@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { bindSocket, DrainWatch, READS_PER_TURN, WHOLE_TURNS_AT_MOST } from '../../src/net/socket.ts'
-import type { Transport } from '../../src/surroundings.ts'
+import type { Transport } from '../../src/runtime/surroundings.ts'
 import { block, bound, bytesOf, deaf, Inbox, socketsBoundFromNowOn, stallUntilArrived } from './sockets.ts'
 
 /** Goes on in the part of a turn that runs after sockets were read and before timers. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { bindSocket, ConnectedSend } from '../../src/net/socket.ts'
 import type { Address } from '../../src/protocol/types.ts'
-import { CONNECTED_SENDS_LIMIT, type Transport } from '../../src/surroundings.ts'
+import { CONNECTED_SENDS_LIMIT, type Transport } from '../../src/runtime/surroundings.ts'
 import { HAS_IPV6, REPORTS_CLOSED_PORTS } from '../platform.ts'
 import { block, bound, bytesOf, countingSockets, deaf, Inbox, socketsBoundFromNowOn, stallUntilArrived, textOf } from './sockets.ts'
 

@@ -5,7 +5,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { onTestFinished, vi } from 'vitest'
 import { bindSocket } from '../../src/net/socket.ts'
 import type { Address } from '../../src/protocol/types.ts'
-import type { Transport, TransportHandlers, TransportTrouble } from '../../src/surroundings.ts'
+import type { Transport, TransportHandlers, TransportTrouble } from '../../src/runtime/surroundings.ts'
 
 /** A socket that is closed at the end of the test. */
 export async function bound(handlers: TransportHandlers, host: string = '127.0.0.1', port: number = 0): Promise<Transport> {

@@ -33,13 +33,13 @@ const UNCOMMENTED: Exemptions = {
     'Simulation.settle',
   ],
   'sim/simulation/stranger.ts': ['Stranger.record', 'Stranger.send', 'Stranger.sent', 'TapedDatagram'],
-  'src/client/member.ts': ['DepartedMember', 'Member.state'],
-  'src/client/message.ts': ['ClusterEvent'],
-  'src/client/view.ts': ['MemberEvent'],
-  'src/cluster/cluster.ts': ['Cluster.leave', 'Cluster.pool'],
+  'src/cluster/base/member.ts': ['DepartedMember', 'Member.state'],
+  'src/cluster/base/message.ts': ['ClusterEvent'],
+  'src/cluster/base/view.ts': ['MemberEvent'],
+  'src/api/cluster.ts': ['Cluster.leave', 'Cluster.pool'],
   'src/cluster/diagnostics.ts': ['DiagnosticsMessage.self', 'Notice'],
   'src/cluster/options.ts': ['AddressOptions.seeds', 'ObserverOptions', 'OptionsWithKeySource.keys', 'TextForms'],
-  'src/cluster/stats.ts': ['ClusterStats.protocol'],
+  'src/api/stats.ts': ['ClusterStats.protocol'],
   'src/errors.ts': ['NameConflictError', 'RollcallError'],
   'src/protocol/counters.ts': ['Condition'],
   'src/protocol/types.ts': [
@@ -65,7 +65,7 @@ const WITHOUT_DEFAULT: Exemptions = {
   'sim/kernel/latency.ts': ['LatencyOptions.leastMs'],
   'sim/network/link-options.ts': ['LinkOptions.slowPairs.addMs', 'LinkOptions.slowPairs.factor'],
   'sim/play/shrink.ts': ['ShrinkOptions.onProgress'],
-  'src/client/choices.ts': ['OwnersOptions.zone'],
+  'src/cluster/base/choices.ts': ['OwnersOptions.zone'],
   'src/cluster/leave.ts': ['LeaveOptions.signal'],
   'src/cluster/waits.ts': ['WaitOptions.signal'],
   'src/cluster/options.ts': ['AddressOptions.seeds', 'BaseOptions.advertise.host', 'ObserverOptions.metadata'],
@@ -73,7 +73,7 @@ const WITHOUT_DEFAULT: Exemptions = {
 
 /** Public types refer to these, but filter them out. Only the type checker could tell. */
 const NEVER_SHOWN: Exemptions = {
-  'src/layers/evidence/codec.ts': ['Evidence', 'EvidenceReply', 'EvidenceRequest'],
+  'src/cluster/history/evidence/codec.ts': ['Evidence', 'EvidenceReply', 'EvidenceRequest'],
 }
 
 /** These files also date from 0.2, and keep its terms. Add nothing here: reword the comment. */
@@ -88,18 +88,18 @@ const WITH_OLD_TERMS: ReadonlySet<string> = new Set([
   'sim/simulation/datagrams.ts',
   'sim/simulation/simulation.ts',
   'sim/simulation/stranger.ts',
-  'src/client/member.ts',
+  'src/cluster/base/member.ts',
   'src/cluster/bounds.ts',
-  'src/cluster/cluster.ts',
+  'src/api/cluster.ts',
   'src/cluster/keys.ts',
   'src/cluster/options.ts',
-  'src/cluster/stats.ts',
+  'src/api/stats.ts',
   'src/errors.ts',
   'src/protocol/counters.ts',
   'src/protocol/outbox.ts',
   'src/protocol/settings/settings.ts',
   'src/protocol/types.ts',
-  'src/surroundings.ts',
+  'src/runtime/surroundings.ts',
   'src/wire/key-ring.ts',
 ])
 
@@ -130,10 +130,10 @@ describe('The public names', () => {
   const names = publicNames()
 
   it.each([
-    ['a function', 'src/adapters/socket.io.ts: createAdapter'],
-    ['an export under another name', 'src/layers/streams/codec.ts: Segment'],
+    ['a function', 'src/features/socket-io/index.ts: createAdapter'],
+    ['an export under another name', 'src/features/shared/streams/codec.ts: Segment'],
     ['a member of a class', 'sim/kernel/errors.ts: SimulationError.code'],
-    ['an inherited member', 'src/layers/lease/codec.ts: LeaseAddress.lease'],
+    ['an inherited member', 'src/features/lease/codec.ts: LeaseAddress.lease'],
     ['a nested member', 'src/runtime/traffic.ts: TrafficStats.sent.failed'],
     ['a member of a type that is not exported', 'sim/simulation/options.ts: MemberOptions.readMessage'],
   ])('include %s', (_kind, label) => {

@@ -8,9 +8,9 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import * as objects from '../../src/objects/index.ts'
-import * as tasks from '../../src/tasks/index.ts'
-import * as socketIo from '../../src/adapters/socket.io.ts'
+import * as objects from '../../src/features/objects/index.ts'
+import * as tasks from '../../src/features/tasks/index.ts'
+import * as socketIo from '../../src/features/socket-io/index.ts'
 import * as rollcall from '../../src/index.ts'
 import * as arbitraries from '../../sim/arbitraries.ts'
 import * as backends from '../../sim/backends/index.ts'
@@ -165,9 +165,9 @@ const ENTRIES = {
   'rollcall/sim': { built: 'sim/index.d.ts', names: sim },
   'rollcall/sim/arbitraries': { built: 'sim/arbitraries.d.ts', names: arbitraries },
   'rollcall/sim/backends': { built: 'sim/backends/index.d.ts', names: backends },
-  'rollcall/socket.io': { built: 'src/adapters/socket.io.d.ts', names: socketIo },
-  'rollcall/objects': { built: 'src/objects/index.d.ts', names: objects },
-  'rollcall/tasks': { built: 'src/tasks/index.d.ts', names: tasks },
+  'rollcall/socket.io': { built: 'src/features/socket-io/index.d.ts', names: socketIo },
+  'rollcall/objects': { built: 'src/features/objects/index.d.ts', names: objects },
+  'rollcall/tasks': { built: 'src/features/tasks/index.d.ts', names: tasks },
 } as const
 
 type Entry = keyof typeof ENTRIES
@@ -210,7 +210,7 @@ describe('What users import', () => {
   })
 
   it.each(['rollcall', 'rollcall/sim'] as const)('includes the messages of the layers when imported alone: %s', (entry) => {
-    expect(augmentationsOf(ENTRIES[entry].built).map(({ source }) => source)).toContain('src/layers/index.d.ts')
+    expect(augmentationsOf(ENTRIES[entry].built).map(({ source }) => source)).toContain('src/api/layers.d.ts')
   })
 
   it('includes every type that the signatures of rollcall use', () => {

@@ -32,7 +32,7 @@ it('a stack names the line of the source that made the call', async () => {
   const mistake = `import { Cluster } from 'rollcall'
     try { new Cluster({ port: -1 }) } catch ({ stack }) { console.log(stack) }`
   const [, line] = /src.cluster.cluster\.ts:(\d+)/.exec(await evaluate(mistake, '--enable-source-maps'))
-  expect(read('src/cluster/cluster.ts').split('\n')[line - 1]).toContain('resolveOptions')
+  expect(read('src/api/cluster.ts').split('\n')[line - 1]).toContain('resolveOptions')
 })
 
 it.runIf(process.platform === 'linux')('source maps add at most 18 MiB to a member that logs an error', async () => {

@@ -1,6 +1,6 @@
 /** Twenty real processes are replaced under load, and finish all work that they have accepted. */
 import { describe, expect, it } from 'vitest'
-import { serve, socketIoPackages } from '../adapters/mixed-servers.ts'
+import { serve, socketIoPackages } from '../features/socket-io/mixed-servers.ts'
 import { podName, podNames } from '../ordinary.ts'
 import { ROOT } from '../repository.ts'
 import { Deployment, isAfterSignal, isRefusedByLeaver } from './deployment.ts'

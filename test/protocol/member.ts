@@ -1,5 +1,5 @@
 /** One engine and its driver in virtual time; the peers are names whose pings are answered at once, or never. */
-import { LAYERS } from '../../src/layers/index.ts'
+import { LAYERS } from '../../src/api/layers.ts'
 import { Engine } from '../../src/protocol/engine.ts'
 import type { Transmit } from '../../src/protocol/outbox.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'

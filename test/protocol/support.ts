@@ -1,5 +1,5 @@
 /** For tests of the protocol: lives and claims from small numbers, random numbers from a seed, and the tables of one member. */
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import { type Counters, newCounters } from '../../src/protocol/counters.ts'
 import { LocalHealth } from '../../src/protocol/detection/local-health.ts'
 import { Sequences } from '../../src/protocol/detection/sequences.ts'

@@ -1,5 +1,5 @@
 /** Some engines on a network in virtual time: every packet takes 1 ms and real bytes, nothing is lost but what a test says. */
-import { LAYERS } from '../../src/layers/index.ts'
+import { LAYERS } from '../../src/api/layers.ts'
 import { Engine } from '../../src/protocol/engine.ts'
 import type { EngineEvent } from '../../src/protocol/outbox.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'

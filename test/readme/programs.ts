@@ -38,7 +38,7 @@ export function blocksIn(markdown: string): readonly Block[] {
 const examples = repositoryFiles().filter((path) => /^examples\/.*\.(?:ts|[cm]js)$/.test(path)).map((path) => {
   const text = read(path)
   const regions = [...text.matchAll(/^\/\/ #region .*\n([^]*?)\n\/\/ #endregion$/gm)].map((match) => match[1] as string)
-  // Examples in JavaScript are not built. Those that need other packages are run by test/adapters.
+  // Examples in JavaScript are not built. Those that need other packages are run by test/features/socket-io.
   return { built: path.endsWith('js') ? path : `dist/${path.replace(/ts$/, 'js')}`, quotable: [text.trimEnd(), ...regions] }
 })
 

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
-import { KEYS, range } from '../layers/topics/support.ts'
+import { KEYS, range } from '../features/topics/support.ts'
 
 const VOTERS = ['busy', 's0', 'victim']
 const SENDERS = range(40).map((index) => `s${index}`)

@@ -1,4 +1,4 @@
-import { LAYERS } from '../../src/layers/index.ts'
+import { LAYERS } from '../../src/api/layers.ts'
 import { Runtime } from '../../src/runtime/runtime.ts'
 
 /** An inline port that passes everything through `structuredClone`, as a thread boundary would. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { SeedLookUps } from '../../src/runtime/joining/seed-lookups.ts'
 import { parseSeed } from '../../src/runtime/seeds.ts'
 import { sendWarning } from '../../src/runtime/send-warnings.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { FakeSurroundings } from '../cluster/fakes.ts'
 
 it('notices a stall that begins while the engine handles its wake-up', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { warningsOf } from '../support/members.ts'
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { isNetDenial } from '../../src/runtime/net-permission.ts'
 import { sendWarning } from '../../src/runtime/send-warnings.ts'
 import { FakeSurroundings, settle, systemError } from '../cluster/fakes.ts'

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster, prometheusText, suspectsLast } from '../../src/index.ts'
-import { LAYERS } from '../../src/layers/index.ts'
+import { LAYERS } from '../../src/api/layers.ts'
 import { sample } from '../full.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
-import { KEYS, range } from '../layers/topics/support.ts'
+import { KEYS, range } from '../features/topics/support.ts'
 import { cloningPort } from './cloning-port.ts'
 
 /** A member whose watchdog is the test. */

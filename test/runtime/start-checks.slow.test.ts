@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { ORDINARY_KEY } from '../ordinary.ts'
-import { builtSurroundings } from '../thread/built-thread.ts'
+import { builtSurroundings } from './thread/built-thread.ts'
 import {
   addKey,
   ADDRESS,

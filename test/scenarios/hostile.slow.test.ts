@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Machine } from '../../sim/machine/machine.ts'
 import type { Network } from '../../sim/network/network.ts'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { MOST_AHEAD_MS } from '../../src/protocol/members/admission.ts'
 import { compareNames } from '../../src/protocol/members/table.ts'
 import {

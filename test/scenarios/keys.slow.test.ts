@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import { IS_FULL } from '../full.ts'
 import { Diary, lines, names, seeds } from './diary.ts'

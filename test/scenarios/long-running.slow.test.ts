@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { formerMembers } from '../../sim/play/internal.ts'
-import { HISTORY_LIMITS } from '../../src/layers/history/log.ts'
+import { HISTORY_LIMITS } from '../../src/cluster/history/log.ts'
 import { GONE_ROOM, LEFT_ROOM } from '../../src/protocol/members/table.ts'
 import { sample } from '../full.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName, podNames } from '../ordinary.ts'

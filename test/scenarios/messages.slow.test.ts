@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from 'vitest'
 import { DatagramCodec, Simulation, type Stranger } from '../../sim/index.ts'
-import { COMPARED_PER_SECOND } from '../../src/layers/broadcast/broadcasts.ts'
-import { RANGES_PULLED } from '../../src/layers/broadcast/digests.ts'
-import { SPEAKERS_LIMIT } from '../../src/layers/broadcast/speakers.ts'
+import { COMPARED_PER_SECOND } from '../../src/features/messaging/broadcast/broadcasts.ts'
+import { RANGES_PULLED } from '../../src/features/messaging/broadcast/digests.ts'
+import { SPEAKERS_LIMIT } from '../../src/features/messaging/broadcast/speakers.ts'
 import { IS_FULL } from '../full.ts'
 
 const CODEC = new DatagramCodec()

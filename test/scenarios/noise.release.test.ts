@@ -1,6 +1,6 @@
 /** Members among noise: bytes that mean nothing, and datagrams of theirs that were changed, cut short or sent again. */
 import { describe, expect, it } from 'vitest'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { below, type Random } from '../../src/protocol/tools/random.ts'
 import { addressOf, type Stranger, Town } from '../cluster/virtual-clusters.ts'
 import { seeded } from '../protocol/support.ts'

@@ -1,6 +1,6 @@
 /** What somebody without a place in the cluster achieves where nothing is sealed, so that all it says is well-formed. */
 import { describe, expect, it } from 'vitest'
-import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Cluster } from '../../src/api/cluster.ts'
 import { MOST_AHEAD_MS } from '../../src/protocol/members/admission.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import { type Incarnation, INCARNATION_LIMIT, type Instance, type Update } from '../../src/protocol/types.ts'

@@ -4,10 +4,10 @@
  */
 import { describe, expect, it } from 'vitest'
 import { VirtualProcess } from '../../sim/process/process.ts'
-import { Cluster } from '../../src/cluster/cluster.ts'
+import { Cluster } from '../../src/api/cluster.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import type { Address } from '../../src/protocol/types.ts'
-import type { BindOptions, Transport, TransportHandlers } from '../../src/surroundings.ts'
+import type { BindOptions, Transport, TransportHandlers } from '../../src/runtime/surroundings.ts'
 import { uint16At } from '../../src/wire/bytes.ts'
 import { writeChecksum } from '../../src/wire/header.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES } from '../../src/wire/limits.ts'

@@ -10,7 +10,7 @@ import { play } from '../../sim/play/play.ts'
 import { aimOf, namedIn, type Scenario, seedRunsInTheEnd } from '../../sim/scenario/scenario.ts'
 import { sentence } from '../../sim/scenario/sentences.ts'
 import { STEP_KINDS } from '../../sim/scenario/table.ts'
-import { problemsOf } from '../../src/checks.ts'
+import { problemsOf } from '../../src/input/checks.ts'
 import { bounds } from '../../src/index.ts'
 
 const TRAFFIC = ['metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish']

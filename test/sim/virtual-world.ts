@@ -9,7 +9,7 @@ import { GRANTED_BUFFER_BYTES } from '../../sim/process/standstill.ts'
 import type { LinkOptions } from '../../sim/network/links.ts'
 import { Network } from '../../sim/network/network.ts'
 import type { Address } from '../../src/protocol/types.ts'
-import type { Transport } from '../../src/surroundings.ts'
+import type { Transport } from '../../src/runtime/surroundings.ts'
 
 export interface Received {
   readonly atMs: number

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import type { Incarnation, Instance, MessageKind } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 import type { DropReason } from '../../src/wire/header.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { keyOptionsOf } from '../../src/cluster/keys.ts'
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import { type Beacon, BEACON_NUMBERS, BeaconCodec } from '../../src/wire/discovery.ts'
 import { KeyRing } from '../../src/wire/key-ring.ts'
 

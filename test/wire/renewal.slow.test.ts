@@ -5,8 +5,8 @@ import { WireCodec } from '../../src/wire/codec.ts'
 import { RingKey } from '../../src/wire/cipher.ts'
 import { KeyRing, RENEW_AFTER_DATAGRAMS } from '../../src/wire/key-ring.ts'
 import { SEALED_HEADER_BYTES } from '../../src/wire/limits.ts'
-import { KEYS, LeaseWorld } from '../layers/lease/world.ts'
-import { range, record } from '../layers/topics/support.ts'
+import { KEYS, LeaseWorld } from '../features/lease/world.ts'
+import { range, record } from '../features/topics/support.ts'
 import { advanceCounter, exchange, expectedOf, troubleOf } from './renewal.ts'
 
 const ROUNDS = 12

@@ -2,7 +2,7 @@ import { onTestFinished, vi } from 'vitest'
 import { readId } from '../../src/wire/bytes.ts'
 import { INSTANCE_AT } from '../../src/wire/header.ts'
 import { Nonces } from '../../src/wire/cipher.ts'
-import { range, record } from '../layers/topics/support.ts'
+import { range, record } from '../features/topics/support.ts'
 
 const { next } = Nonces.prototype
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import { Nonces } from '../../src/wire/cipher.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 import { DATAGRAM_LIMIT } from '../../src/wire/limits.ts'

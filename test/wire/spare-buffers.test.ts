@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { EarlyReply } from '../../src/layers/direct/early-reply.ts'
-import { consumeCallPayload } from '../../src/payload/values.ts'
+import { EarlyReply } from '../../src/features/messaging/direct/early-reply.ts'
+import { consumeCallPayload } from '../../src/features/shared/payload/values.ts'
 import {
   borrowBytes,
   LARGE_BYTES,

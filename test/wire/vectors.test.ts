@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { unpack } from 'msgpackr'
 import { describe, expect, it } from 'vitest'
-import { KINDS } from '../../src/layers/index.ts'
+import { KINDS } from '../../src/api/layers.ts'
 import type { Claim, Life, Message, Packet, Update } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 import { DROP_REASONS, type DropReason } from '../../src/wire/header.ts'

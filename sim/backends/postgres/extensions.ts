@@ -1,7 +1,7 @@
 /** Finds the modules of the option `extensions`. */
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { printed } from '../../../src/checks.ts'
+import { printed } from '../../../src/input/checks.ts'
 import { SimulationError } from '../../kernel/errors.ts'
 import { findPackage, type Requirement } from '../packages.ts'
 import type { ServerConfig } from './config.ts'

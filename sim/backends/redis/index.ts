@@ -1,4 +1,4 @@
-import { flag, optional } from '../../../src/checks.ts'
+import { flag, optional } from '../../../src/input/checks.ts'
 import type { Backend } from '../../service/program.ts'
 import { simulatorModule } from '../../location.ts'
 import { checkOptions } from '../options.ts'

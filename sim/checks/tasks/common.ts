@@ -1,5 +1,5 @@
 /** What the two checkers of tasks share. */
-import { printed } from '../../../src/checks.ts'
+import { printed } from '../../../src/input/checks.ts'
 import type { TaskGroup } from '../../kernel/task-record.ts'
 import type { WatchedLife } from '../checker.ts'
 

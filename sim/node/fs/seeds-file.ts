@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import fs from 'node:fs'
 import { dirname, sep } from 'node:path'
 import { storedFile, syncFolder } from '../../../src/net/stored-file.ts'
-import type { StoredFile } from '../../../src/surroundings.ts'
+import type { StoredFile } from '../../../src/runtime/surroundings.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { placeOf } from './values.ts'
 

@@ -3,7 +3,7 @@
  * nothing, and a version of Node in which they differ loses only HTTP/2.
  */
 import http2 from 'node:http2'
-import { causeText } from '../../../src/thrown.ts'
+import { causeText } from '../../../src/input/thrown.ts'
 import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import type { PrivateParts } from '../private-parts.ts'

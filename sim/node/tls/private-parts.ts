@@ -4,7 +4,7 @@
  */
 import { PassThrough } from 'node:stream'
 import tls from 'node:tls'
-import { causeText } from '../../../src/thrown.ts'
+import { causeText } from '../../../src/input/thrown.ts'
 import { runHandler } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { findSymbol } from '../private-state.ts'

@@ -1,7 +1,7 @@
 /** The processes that members are refusing now. They are on no list, so no removal shows them. */
-import { escaped } from '../../characters.ts'
-import { hostOf, NAME_TAKEN } from '../../layers/evidence/codec.ts'
-import type { IncidentCause } from '../../layers/history/incident.ts'
+import { escaped } from '../../input/characters.ts'
+import { hostOf, NAME_TAKEN } from '../../cluster/history/evidence/codec.ts'
+import type { IncidentCause } from '../../cluster/history/incident.ts'
 import { byAge, groupedBy, isRefusal, isRemoval, type Observation } from '../survey/observation.ts'
 import type { Survey } from '../survey/survey.ts'
 import { duration, namesText } from '../text.ts'

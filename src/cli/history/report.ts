@@ -1,5 +1,5 @@
 /** The entries of `rollcall history` as text, and as JSON. */
-import { escaped } from '../../characters.ts'
+import { escaped } from '../../input/characters.ts'
 import { causeText, summaryOf } from '../removals.ts'
 import { hiddenLines } from '../survey/hidden.ts'
 import { partialLines } from '../survey/links.ts'

@@ -1,7 +1,7 @@
 /** The socket and the timers of one request from a command to a member. */
 import type { Address } from '../../protocol/types.ts'
 import { stallTimer } from '../../runtime/stall-timer.ts'
-import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
+import type { Surroundings, Timer, Transport } from '../../runtime/surroundings.ts'
 
 /**
  * How long plain datagrams wait after a connected one, which leaves asynchronously. A host sends only six ICMP errors at once and

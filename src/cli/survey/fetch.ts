@@ -1,10 +1,10 @@
 /** Runs a survey with the arguments of a command. */
-import { escaped } from '../../characters.ts'
+import { escaped } from '../../input/characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { withoutKeys } from '../../errors.ts'
 import type { Address, Claim } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
-import type { Surroundings } from '../../surroundings.ts'
+import type { Surroundings } from '../../runtime/surroundings.ts'
 import { blaming } from '../command.ts'
 import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf, silenceAdvice } from '../observer.ts'
 import { addressesOf, reportNetDenial, seedOf } from '../targets.ts'

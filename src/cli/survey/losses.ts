@@ -1,6 +1,6 @@
 /** Finds the members whose hosts lose packets, by their own reports. */
-import { escaped } from '../../characters.ts'
-import { LOSSY } from '../../layers/evidence/codec.ts'
+import { escaped } from '../../input/characters.ts'
+import { LOSSY } from '../../cluster/history/evidence/codec.ts'
 import { duration, namesText } from '../text.ts'
 import type { Account } from './observation.ts'
 

@@ -4,7 +4,7 @@
  */
 import { newRing } from '../../cluster/keys.ts'
 import type { Claim, Message, Sequence } from '../../protocol/types.ts'
-import type { Surroundings } from '../../surroundings.ts'
+import type { Surroundings } from '../../runtime/surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { newSender } from '../targets.ts'
 import { Exchange } from './exchange.ts'

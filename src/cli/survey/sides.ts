@@ -1,5 +1,5 @@
 /** Compares the lists of several members. Merged by precedence alone, the sides of a partition would erase each other. */
-import { escaped } from '../../characters.ts'
+import { escaped } from '../../input/characters.ts'
 import { LATELY_FAILED_MS } from '../../protocol/counters.ts'
 import { compareClaims, saysLiving } from '../../protocol/members/precedence.ts'
 import { type Address, addressText, type Claim, type Instance, startOf } from '../../protocol/types.ts'

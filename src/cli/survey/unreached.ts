@@ -1,6 +1,6 @@
 /** What the commands say about peers that a member, or this machine, does not reach at their advertised address. */
-import { escaped } from '../../characters.ts'
-import type { Cluster } from '../../cluster/cluster.ts'
+import { escaped } from '../../input/characters.ts'
+import type { Cluster } from '../../api/cluster.ts'
 import { namesText } from '../text.ts'
 import { type BrokenLink, linkTexts } from './links.ts'
 import type { Sides, Unreached } from './sides.ts'

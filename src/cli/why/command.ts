@@ -1,5 +1,5 @@
 /** The command `why`. */
-import { escaped } from '../../characters.ts'
+import { escaped } from '../../input/characters.ts'
 import { withoutWholeKeys } from '../../errors.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
 import { type Command, command, UsageError } from '../command.ts'

@@ -1,5 +1,5 @@
 /** Puts first what a member knows of its machine: a suspend, or a shortage of CPU. */
-import { STARVED, SUSPENDED } from '../../layers/evidence/codec.ts'
+import { STARVED, SUSPENDED } from '../../cluster/history/evidence/codec.ts'
 import type { Account, Observation } from '../survey/observation.ts'
 import type { Explanation, Fit } from './explanations.ts'
 

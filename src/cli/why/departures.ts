@@ -1,6 +1,6 @@
 /** Merges the witnesses' reports of each removal, and adds what the removed member recorded at that time. */
-import type { IncidentCause } from '../../layers/history/incident.ts'
-import { HISTORY_LIMITS } from '../../layers/history/log.ts'
+import type { IncidentCause } from '../../cluster/history/incident.ts'
+import { HISTORY_LIMITS } from '../../cluster/history/log.ts'
 import {
   type Account,
   byAge,

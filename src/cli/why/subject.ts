@@ -1,6 +1,6 @@
 /** What `why` is asked about: a member's name, the host name in a default name, or an address with or without a port. */
 import { isIP, SocketAddress } from 'node:net'
-import { hostOf } from '../../layers/evidence/codec.ts'
+import { hostOf } from '../../cluster/history/evidence/codec.ts'
 import { addressText } from '../../protocol/types.ts'
 import { isName } from '../../wire/text.ts'
 

@@ -2,7 +2,7 @@
 import { reasonOf, RollcallError } from '../../errors.ts'
 import { hasForeignIncarnation } from '../../protocol/copies.ts'
 import { type Address, addressText, type Instant } from '../../protocol/types.ts'
-import type { Multicast, Surroundings, Timer } from '../../surroundings.ts'
+import type { Multicast, Surroundings, Timer } from '../surroundings.ts'
 import { BeaconCodec, DISCOVERY_GROUPS, isFrom } from '../../wire/discovery.ts'
 import type { KeyRing } from '../../wire/key-ring.ts'
 import type { Endpoint } from '../endpoint.ts'

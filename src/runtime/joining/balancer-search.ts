@@ -2,7 +2,7 @@
  * A seed on another machine that answers as this member may be a load balancer, which leads to others too. So the member
  * announces itself through it for a while, before it takes itself to be alone (H4).
  */
-import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeOptions } from '../port.ts'
 import type { SeedRound, SeedSet } from './seed-set.ts'

@@ -3,7 +3,7 @@
  * replied. No member list shows that, since the two sides have never met (H8).
  */
 import { type Address, addressText } from '../../protocol/types.ts'
-import type { Surroundings } from '../../surroundings.ts'
+import type { Surroundings } from '../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { familyOf } from '../own-address.ts'
 import type { RuntimeOptions } from '../port.ts'

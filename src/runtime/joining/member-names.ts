@@ -3,7 +3,7 @@
  * offer, so only a few such names are looked up in each round. Any other is, such as that of a member that has moved.
  */
 import { type Address, addressText } from '../../protocol/types.ts'
-import type { KnownTargets } from '../../surroundings.ts'
+import type { KnownTargets } from '../surroundings.ts'
 import type { Seed } from '../seeds.ts'
 
 /** See `Engine.memberAddresses`. */

@@ -1,7 +1,7 @@
 /** Resolves the option `seeds` in each seed round. */
 import { reasonOf, type RollcallError } from '../../errors.ts'
 import { type Address, sameAddress } from '../../protocol/types.ts'
-import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
+import type { Surroundings, Timer, Transport } from '../surroundings.ts'
 import { canSend, firstOfBoth } from '../families.ts'
 import { type MemberAddresses, reusable, SrvTargets } from './member-names.ts'
 import { familyOf, isLiteral } from '../own-address.ts'

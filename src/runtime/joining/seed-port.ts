@@ -1,7 +1,7 @@
 /** Decides whether seeds without a port are also contacted at this member's own port. */
 import { RollcallError } from '../../errors.ts'
 import { type Address, addressText } from '../../protocol/types.ts'
-import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Surroundings, Timer } from '../surroundings.ts'
 import type { RuntimeOptions } from '../port.ts'
 import { DEFAULT_PORT } from '../seeds.ts'
 import type { MemberAddresses } from './member-names.ts'

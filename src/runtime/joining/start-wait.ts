@@ -2,7 +2,7 @@
 import type { RollcallError } from '../../errors.ts'
 import type { ServiceState } from '../../protocol/service-state.ts'
 import type { Address } from '../../protocol/types.ts'
-import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import { withoutIpv6Twins } from '../families.ts'
 import type { RuntimeOptions } from '../port.ts'

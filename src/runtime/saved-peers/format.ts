@@ -1,5 +1,5 @@
 /** The format of `seedsFile`. Later releases must read format 1; test/compatibility holds a sample. */
-import { isObject, printed } from '../../checks.ts'
+import { isObject, printed } from '../../input/checks.ts'
 import { type Address, addressText } from '../../protocol/types.ts'
 import { parseBlock } from '../allow-list.ts'
 import { parseSeed } from '../seeds.ts'

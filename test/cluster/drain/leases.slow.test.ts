@@ -1,7 +1,7 @@
 /** The job of a lease whose holder leaves. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
-import { record } from '../../layers/topics/support.ts'
+import { record } from '../../features/topics/support.ts'
 import { podNames } from '../../ordinary.ts'
 import { answersNode } from '../../sim/node/hosts.ts'
 import { range, SMALL_SETUPS, sleep, startWorkers } from './support.ts'

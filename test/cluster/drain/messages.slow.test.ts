@@ -1,6 +1,6 @@
 /** Messages to a member that leaves, and those that it still sends. */
 import { describe, expect, it } from 'vitest'
-import { serve } from '../../adapters/stand-in.ts'
+import { serve } from '../../features/socket-io/stand-in.ts'
 import { sample } from '../../full.ts'
 import { podName } from '../../ordinary.ts'
 import { warningsOf } from '../../support/members.ts'

@@ -1,6 +1,6 @@
 /** A leave that owes sends to a peer that does not answer. */
 import { describe, expect, it } from 'vitest'
-import { range } from '../../layers/topics/support.ts'
+import { range } from '../../features/topics/support.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'
 
 async function start(size) {

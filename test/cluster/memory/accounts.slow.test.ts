@@ -1,6 +1,6 @@
 /** How queues share the budget, which is 256 MiB in the simulator. */
 import { expect, it } from 'vitest'
-import { MIB, range } from '../../layers/topics/support.ts'
+import { MIB, range } from '../../features/topics/support.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'
 
 const BODY = new Uint8Array(1_000_000)

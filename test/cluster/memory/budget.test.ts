@@ -1,8 +1,8 @@
 import { totalmem } from 'node:os'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
-import { costOf } from '../../../src/layers/broadcast/kept.ts'
-import { Packer } from '../../../src/payload/packer.ts'
+import { costOf } from '../../../src/features/messaging/broadcast/kept.ts'
+import { Packer } from '../../../src/features/shared/payload/packer.ts'
 import { memoryLimits } from '../../../src/net/memory.ts'
 import { budgetFor, keptBroadcastBytes } from '../../../src/protocol/tools/memory.ts'
 

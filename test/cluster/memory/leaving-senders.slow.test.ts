@@ -1,6 +1,6 @@
 /** A sender that leaves waits for a full receiver, for as long as that makes progress. */
 import { describe, expect, it } from 'vitest'
-import { range } from '../../layers/topics/support.ts'
+import { range } from '../../features/topics/support.ts'
 import { never } from '../../model/failures.ts'
 import { useLeastBudget } from '../../support/least-budget.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'

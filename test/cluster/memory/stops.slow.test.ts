@@ -1,6 +1,6 @@
 /** What a nearly full receiver does, and a member without a handler. */
 import { expect, it } from 'vitest'
-import { range } from '../../layers/topics/support.ts'
+import { range } from '../../features/topics/support.ts'
 import { useLeastBudget } from '../../support/least-budget.ts'
 import { startMembers, warningsOf } from '../../support/members.ts'
 

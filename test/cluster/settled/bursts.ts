@@ -1,6 +1,6 @@
 /** A burst of changes among 100 simulated members, and the settled views that it causes. */
 import { Simulation } from '../../../sim/index.ts'
-import { range } from '../../layers/topics/support.ts'
+import { range } from '../../features/topics/support.ts'
 
 export function collect(iterator) {
   const views = []

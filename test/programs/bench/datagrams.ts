@@ -1,5 +1,5 @@
 /** What one datagram costs a member that knows very many others: anybody can send it, so the time must not grow with the list. */
-import { LAYERS } from '../../../src/layers/index.ts'
+import { LAYERS } from '../../../src/api/layers.ts'
 import { Engine } from '../../../src/protocol/engine.ts'
 import { FINEST_BITS } from '../../../src/protocol/members/table.ts'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'

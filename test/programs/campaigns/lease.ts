@@ -1,6 +1,6 @@
 /** `lease.js [scenarios]` plays generated lease scenarios. `lease.js timing` measures failover and handover in virtual time. */
-import { playGenerated } from '../../layers/lease/generated.ts'
-import { LeaseWorld } from '../../layers/lease/world.ts'
+import { playGenerated } from '../../features/lease/generated.ts'
+import { LeaseWorld } from '../../features/lease/world.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 
 const TIMING_SEEDS = 100

@@ -1,5 +1,5 @@
 /** `node dist/test/programs/campaigns/topics.js [messages] [seed]`: divides the messages among four loss rates. */
-import { lossyRun } from '../../layers/topics/lossy-run.ts'
+import { lossyRun } from '../../features/topics/lossy-run.ts'
 
 const LOSSES = [0.01, 0.05, 0.1, 0.2]
 const [total = 1_000_000, seed = 1] = process.argv.slice(2).map(Number)

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { sample } from '../../full.ts'
-import { KEYS } from '../../layers/topics/support.ts'
+import { KEYS } from '../../features/topics/support.ts'
 
 const FAULTS = {
   'a broken link': () => sim.cut(['m1'], ['m0']),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { number, problemsOf } from '../../../src/checks.ts'
+import { number, problemsOf } from '../../../src/input/checks.ts'
 import { PROFILES, profileSettings, SETTING_NAMES, SETTING_RULES, settingConflicts } from '../../../src/protocol/settings/settings.ts'
 import { LAN } from '../support.ts'
 

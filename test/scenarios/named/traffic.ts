@@ -3,7 +3,7 @@
  * a scenario of a day has millions of seconds.
  */
 import type { Simulation } from '../../../sim/index.ts'
-import { KINDS } from '../../../src/layers/index.ts'
+import { KINDS } from '../../../src/api/layers.ts'
 import type { MessageKind } from '../../../src/protocol/types.ts'
 import { uint32At } from '../../../src/wire/bytes.ts'
 import { kindAt } from '../../../src/wire/header.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { healChecker } from '../../../sim/checks/heal.ts'
-import { KINDS } from '../../../src/layers/index.ts'
+import { KINDS } from '../../../src/api/layers.ts'
 import { WireCodec } from '../../../src/wire/codec.ts'
 import { claimOf, History, type Writer } from './history.ts'
 

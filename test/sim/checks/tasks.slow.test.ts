@@ -1,4 +1,4 @@
-/** The checker of tasks at its limits, on scripted activity. The mutants of `test/tasks` prove it on the library. */
+/** The checker of tasks at its limits, on scripted activity. The mutants of `test/features/tasks` prove it on the library. */
 import { describe, expect, it } from 'vitest'
 import { play, Simulation } from '../../../sim/index.ts'
 import { ordinaryOptions } from '../../ordinary.ts'

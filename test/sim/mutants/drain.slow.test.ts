@@ -1,7 +1,7 @@
 /** The checkers during a drain. */
 import { afterEach, expect, it, vi } from 'vitest'
 import { play, type Scenario } from '../../../sim/index.ts'
-import { Fences } from '../../../src/client/drain/fences.ts'
+import { Fences } from '../../../src/cluster/drain/fences.ts'
 import { startMembers } from '../../support/members.ts'
 
 afterEach(() => void vi.restoreAllMocks())

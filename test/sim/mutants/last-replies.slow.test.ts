@@ -1,9 +1,9 @@
 /** Each mutant loses a reply that was sent before a graceful leave. */
 import { afterEach, expect, it, vi } from 'vitest'
 import { play, type Scenario, type Step } from '../../../sim/index.ts'
-import { OwedReplies } from '../../../src/layers/direct/owed-replies.ts'
-import { Draining } from '../../../src/layers/streams/draining.ts'
-import { Streams } from '../../../src/layers/streams/layer.ts'
+import { OwedReplies } from '../../../src/features/messaging/direct/owed-replies.ts'
+import { Draining } from '../../../src/features/shared/streams/draining.ts'
+import { Streams } from '../../../src/features/shared/streams/layer.ts'
 
 /** The caller stalls while the reply is on its way. The leaver's drain waits a second for its fence. */
 function scenarioOf(...more: Step[]): Scenario {

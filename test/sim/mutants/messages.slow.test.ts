@@ -1,7 +1,7 @@
 /** Each mutant breaks one messaging guarantee between the public API and the layers, where only these checkers see it. */
 import { afterEach, expect, it, vi } from 'vitest'
 import { play, type Scenario, type Step } from '../../../sim/index.ts'
-import { Cluster } from '../../../src/cluster/cluster.ts'
+import { Cluster } from '../../../src/api/cluster.ts'
 
 type Call = (...values: unknown[]) => unknown
 type Method = 'send' | 'ask' | 'broadcast' | 'publish'

@@ -11,8 +11,8 @@ import type * as Gossips from '../../../src/protocol/gossip/gossip.ts'
 import type * as Precedence from '../../../src/protocol/members/precedence.ts'
 import type * as Rules from '../../../src/protocol/members/rules.ts'
 import type * as Table from '../../../src/protocol/members/table.ts'
-import type * as Broadcasting from '../../../src/layers/broadcast/broadcasts.ts'
-import type * as Speaking from '../../../src/layers/broadcast/speakers.ts'
+import type * as Broadcasting from '../../../src/features/messaging/broadcast/broadcasts.ts'
+import type * as Speaking from '../../../src/features/messaging/broadcast/speakers.ts'
 import type * as Formulas from '../../../src/protocol/settings/formulas.ts'
 import type { Claim, Digest, Instant, Update } from '../../../src/protocol/types.ts'
 
@@ -106,12 +106,12 @@ export const MUTANTS: readonly Mutant[] = [
       }
     },
   })),
-  mutant<typeof Broadcasting>('nobody is told what it has missed of what was said to all', '../../../src/layers/broadcast/broadcasts.ts', ({ Broadcasts }) => ({
+  mutant<typeof Broadcasting>('nobody is told what it has missed of what was said to all', '../../../src/features/messaging/broadcast/broadcasts.ts', ({ Broadcasts }) => ({
     Broadcasts: class extends Broadcasts {
       override compared(): void {}
     },
   })),
-  mutant<typeof Speaking>('what was said to all is told whenever it comes', '../../../src/layers/broadcast/speakers.ts', ({ Speakers }) => ({
+  mutant<typeof Speaking>('what was said to all is told whenever it comes', '../../../src/features/messaging/broadcast/speakers.ts', ({ Speakers }) => ({
     Speakers: class extends Speakers {
       override speaks(...given: Parameters<Speaking.Speakers['speaks']>): ReturnType<Speaking.Speakers['speaks']> {
         const speaker = super.speaks(...given)

@@ -1,13 +1,13 @@
 /** Without a bound on what all streams together have in flight, a member's own traffic gets members removed. */
 import { expect, it } from 'vitest'
 import type { Scenario, Step } from '../../../sim/index.ts'
-import type * as Window from '../../../src/layers/streams/shared-window.ts'
+import type * as Window from '../../../src/features/shared/streams/shared-window.ts'
 import { sample } from '../../full.ts'
 import { mutant, withMutant } from './mutants.ts'
 
 const UNBOUNDED = mutant<typeof Window>(
   'the shared window has no bound',
-  '../../../src/layers/streams/shared-window.ts',
+  '../../../src/features/shared/streams/shared-window.ts',
   ({ SharedWindow }) => ({
     SharedWindow: class<Stream> extends SharedWindow<Stream> {
       override get size(): number {
@@ -20,7 +20,7 @@ const UNBOUNDED = mutant<typeof Window>(
 const enlarged = (factor: number) =>
   mutant<typeof Window>(
     `the shared window is ${factor} times too large`,
-    '../../../src/layers/streams/shared-window.ts',
+    '../../../src/features/shared/streams/shared-window.ts',
     ({ SharedWindow }) => ({
       SharedWindow: class<Stream> extends SharedWindow<Stream> {
         override get size(): number {

@@ -1,9 +1,9 @@
 /** Each mutant stops making progress without breaking a safety rule, and recovers when the network heals. */
 import { afterEach, expect, it, vi } from 'vitest'
 import { play, type Scenario, type Step } from '../../../sim/index.ts'
-import { Voter } from '../../../src/layers/lease/voter.ts'
-import { Feed } from '../../../src/layers/presence/feed.ts'
-import { Routes } from '../../../src/layers/routes/routes.ts'
+import { Voter } from '../../../src/features/lease/voter.ts'
+import { Feed } from '../../../src/features/presence/feed.ts'
+import { Routes } from '../../../src/features/shared/routes/routes.ts'
 import { Warnings } from '../../../src/runtime/warnings.ts'
 
 const burst = { atMs: 1000, host: 'm0', count: 1, bytes: 2000 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { linkCheck, linkSettings, type LinkOptions } from '../../../sim/network/link-options.ts'
-import { problemList, problemsOf } from '../../../src/checks.ts'
+import { problemList, problemsOf } from '../../../src/input/checks.ts'
 
 function problems(options: unknown): readonly string[] {
   return problemsOf(options, linkCheck)

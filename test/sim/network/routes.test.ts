@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { VirtualProcess } from '../../../sim/process/process.ts'
 import type { Address } from '../../../src/protocol/types.ts'
-import type { Transport } from '../../../src/surroundings.ts'
+import type { Transport } from '../../../src/runtime/surroundings.ts'
 import { VirtualWorld } from '../virtual-world.ts'
 
 /** A process with one socket, and what it hears: `text from host:port`. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { checkProperty, play } from '../../../sim/index.ts'
 import { serviceModuleCheck } from '../../../sim/search/service-module.ts'
-import { problemsOf } from '../../../src/checks.ts'
+import { problemsOf } from '../../../src/input/checks.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { answersNode } from '../node/hosts.ts'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { WALL_CLOCK_AT_START_MS } from '../../../sim/machine/clock.ts'
 import { VirtualProcess } from '../../../sim/process/process.ts'
-import { CONNECTED_SENDS_LIMIT, type TransportTrouble } from '../../../src/surroundings.ts'
+import { CONNECTED_SENDS_LIMIT, type TransportTrouble } from '../../../src/runtime/surroundings.ts'
 import { addressOf, type Peer, texts, VirtualWorld } from '../virtual-world.ts'
 
 const SILENT = { datagram: () => {}, trouble: () => {} }

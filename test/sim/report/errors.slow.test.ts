@@ -6,7 +6,7 @@ import { Simulation } from '../../../sim/index.ts'
 import { withoutAdvice } from '../../../sim/report/advice.ts'
 import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
-import { timeoutError } from '../../../src/layers/direct/timeout.ts'
+import { timeoutError } from '../../../src/features/messaging/direct/timeout.ts'
 import { answersNode } from '../node/hosts.ts'
 import { temporaryProject } from '../node/projects.ts'
 

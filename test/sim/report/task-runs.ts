@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
-import { createTasks } from '../../../src/tasks/index.ts'
+import { createTasks } from '../../../src/features/tasks/index.ts'
 import { rounded } from './oracle.ts'
 
 export const tenants = (count: number) => Array.from({ length: count }, (_, index) => `tenant-${index}`)

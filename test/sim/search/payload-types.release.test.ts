@@ -5,8 +5,8 @@ import { ROOT } from '../../repository.ts'
 const FILES = [
   'test/sim/search/payload-types.ts',
   'test/sim/search/cluster-types.ts',
-  'test/objects/types.ts',
-  'test/tasks/types.ts',
+  'test/features/objects/types.ts',
+  'test/features/tasks/types.ts',
 ]
 const FLAGS = '--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --types node'.split(' ')
 

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkProperty, play, Simulation } from '../../../sim/index.ts'
 import { combined, NOTHING_EXERCISED } from '../../../sim/play/exercised.ts'
-import { createTasks } from '../../../src/tasks/index.ts'
+import { createTasks } from '../../../src/features/tasks/index.ts'
 import { answersNode } from '../node/hosts.ts'
 import { entryFiles } from '../node/process/programs.ts'
 

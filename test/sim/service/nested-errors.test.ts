@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { play, Simulation } from '../../../sim/index.ts'
 import { errorText } from '../../../sim/simulation/plain-text.ts'
 import { RollcallError } from '../../../src/errors.ts'
-import { causeText, thrownText } from '../../../src/thrown.ts'
+import { causeText, thrownText } from '../../../src/input/thrown.ts'
 
 function fail(): never {
   const suppressed = new AggregateError([new Error('first', { cause: { status: 503 } }), 'second'])

@@ -3,9 +3,9 @@ import { mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node
 import http from 'node:http'
 import { describe, expect, it } from 'vitest'
 import { Simulation, type Host } from '../../../sim/index.ts'
-import type { Cluster } from '../../../src/cluster/cluster.ts'
+import type { Cluster } from '../../../src/api/cluster.ts'
 import type { ClusterEvents } from '../../../src/cluster/listeners.ts'
-import type { Member } from '../../../src/client/member.ts'
+import type { Member } from '../../../src/cluster/base/member.ts'
 import type { RandomPurpose } from '../../../src/protocol/tools/random.ts'
 import { answersNode } from '../node/hosts.ts'
 

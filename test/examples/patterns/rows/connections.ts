@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ownersOf } from '../../../../src/index.ts'
-import { createTasks } from '../../../../src/tasks/index.ts'
+import { createTasks } from '../../../../src/features/tasks/index.ts'
 import { evaluate, replaced, shown } from '../code.ts'
 import type { Pattern } from '../pattern.ts'
 import { pick, type Run } from '../run.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createObjects } from '../../../../src/objects/index.ts'
+import { createObjects } from '../../../../src/features/objects/index.ts'
 import { read } from '../../../repository.ts'
 import { evaluate, replaced } from '../code.ts'
 import type { Pattern } from '../pattern.ts'

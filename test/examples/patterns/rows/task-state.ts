@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createTasks } from '../../../../src/tasks/index.ts'
+import { createTasks } from '../../../../src/features/tasks/index.ts'
 import { evaluate, shown } from '../code.ts'
 import type { Pattern } from '../pattern.ts'
 import { pick } from '../run.ts'

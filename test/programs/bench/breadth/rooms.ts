@@ -1,6 +1,6 @@
 /** A small kind of object, whose database is a `Map`. */
 import type { Cluster } from '../../../../src/index.ts'
-import { createObjects } from '../../../../src/objects/index.ts'
+import { createObjects } from '../../../../src/features/objects/index.ts'
 
 export function roomsOn(cluster: Cluster, { isHost = true, maxLoaded = 10_000 } = {}) {
   const rows = new Map()

@@ -1,0 +1,3 @@
+import { udpContract } from '../../net/contract.ts'
+
+udpContract({ thread: true })

@@ -1,3 +1,0 @@
-import { udpContract } from '../net/contract.ts'
-
-udpContract({ thread: true })
