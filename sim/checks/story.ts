@@ -3,7 +3,7 @@
  * name come in order: join, (update | suspect | recover)*, leave, join ...; another life of a name is `leave` (`replaced`), then
  * `join` in the same tick, unless that life has ended already, has not acked yet, or waits for its address. No event is about self.
  */
-import type { Member } from '../../src/cluster/base/member.ts'
+import type { Member } from '../../src/cluster/view/member.ts'
 import type { CheckedWorld, Checker, Transition, WatchedLife } from './checker.ts'
 
 /** The whole lists are compared at every 64th event; at the others only the member that the event is about. */

@@ -1,5 +1,5 @@
 /** Which keys the members have set, and who has run them. The checker, the rule for false passes and the report all read this. */
-import type { AbortKind } from '../../src/features/tasks/activity.ts'
+import type { AbortKind } from '../../src/runtime/task-activity.ts'
 
 /** Of runs, and of the times in which a key was set. */
 const MAX_KEPT = 250_000

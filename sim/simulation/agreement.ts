@@ -8,7 +8,7 @@
  * list or one of the subjects changes.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Member } from '../../src/cluster/base/member.ts'
+import type { Member } from '../../src/cluster/view/member.ts'
 
 /** What is needed of a simulated host to compare views. */
 export interface HostView {

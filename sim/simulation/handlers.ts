@@ -1,5 +1,5 @@
 /** The test's handlers of a simulation's events: where each is attached, and how it is removed again. */
-import type { Member } from '../../src/cluster/base/member.ts'
+import type { Member } from '../../src/cluster/view/member.ts'
 import type { LineHandler, Trace } from '../kernel/trace.ts'
 import type { Network } from '../network/network.ts'
 import { checkedVerdict, type PacketHandler } from '../network/packets.ts'

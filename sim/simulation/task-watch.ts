@@ -1,6 +1,6 @@
 /** Takes what the tasks of all members do: records it, tells the checkers, and fails the run for a failed assertion. */
 import { printed } from '../../src/input/checks.ts'
-import type { TaskActivity } from '../../src/features/tasks/activity.ts'
+import type { TaskActivity } from '../../src/runtime/task-activity.ts'
 import { causeText, errorChain, fieldOf } from '../../src/input/thrown.ts'
 import type { Checkers } from '../checks/checkers.ts'
 import type { Journal } from '../kernel/journal.ts'

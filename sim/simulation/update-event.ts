@@ -1,6 +1,6 @@
 /** An `update` as a failure's last events show it. */
 import { changesText } from '../../src/cli/changes.ts'
-import type { Member } from '../../src/cluster/base/member.ts'
+import type { Member } from '../../src/cluster/view/member.ts'
 import type { JournalEvent } from '../kernel/excerpt.ts'
 
 const FLAGS = ['indirect', 'busy'] as const

@@ -1,7 +1,7 @@
 /** What an update has changed, for `watch`. */
 import { isDeepStrictEqual } from 'node:util'
 import { escaped } from '../input/characters.ts'
-import type { Member } from '../cluster/base/member.ts'
+import type { Member } from '../cluster/view/member.ts'
 
 /** Such as `moved from 10.0.0.2:7390, load.cpu: 0.2 → 0.7, zone: (none) → "b"`. Safe to show on a terminal. */
 export function changesText(previous: Member, member: Member): string {

@@ -1,5 +1,5 @@
 /** Decides when the event `change` is emitted. */
-import type { Member } from './base/member.ts'
+import type { Member } from './view/member.ts'
 import { inStartContext, type Surroundings, type Timer } from '../runtime/surroundings.ts'
 
 /** Beside the metadata, these make a change of this member. */

@@ -1,5 +1,5 @@
 /** The warning for `waitFor(process.env.MIN_MEMBERS)`. Options take numbers as text, but here text is a name. */
-import type { Member } from './base/member.ts'
+import type { Member } from './view/member.ts'
 import { RollcallError } from '../errors.ts'
 import { numeric } from '../input/normalize.ts'
 import type { Warnings } from '../runtime/warnings.ts'

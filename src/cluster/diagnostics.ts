@@ -7,8 +7,8 @@ import type { Channel } from 'node:diagnostics_channel'
 import { channel } from 'node:diagnostics_channel'
 import { debuglog } from 'node:util'
 import type { RollcallError } from '../errors.ts'
-import type { Member } from './base/member.ts'
-import type { ClusterEvent } from './base/message.ts'
+import type { Member } from './view/member.ts'
+import type { ClusterEvent } from './client/message.ts'
 
 /** What a cluster tells: what others did, a warning, or its own end. */
 export type Notice<M = unknown, D = unknown> =

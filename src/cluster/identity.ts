@@ -6,7 +6,7 @@ import type { Incarnation, Instance } from '../protocol/types.ts'
 import type { Surroundings } from '../runtime/surroundings.ts'
 import { decodeMetadata, encodeMetadata, type Metadata } from '../wire/metadata.ts'
 import { isName } from '../wire/text.ts'
-import { type Member, memberOf } from './base/member.ts'
+import { type Member, memberOf } from './view/member.ts'
 import type { ResolvedOptions } from './options.ts'
 
 /** This member's own metadata, checked when it is set and shown here as the others will see it. */

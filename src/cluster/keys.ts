@@ -1,6 +1,6 @@
 /** The keys of a member, to be added, used and removed while the cluster runs, one member at a time. */
 import { printed } from '../input/checks.ts'
-import { refuseExtra } from './base/ignored-arguments.ts'
+import { refuseExtra } from './client/ignored-arguments.ts'
 import { RollcallError } from '../errors.ts'
 import { fixedWord } from '../input/text.ts'
 import type { Surroundings } from '../runtime/surroundings.ts'

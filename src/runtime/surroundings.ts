@@ -2,7 +2,7 @@
  * Everything that a `Cluster` needs from the outside world. Production hands in real sockets and clocks (`src/net`), the
  * simulator virtual ones. The same cluster code runs on both, and it cannot touch anything that is not in this file.
  */
-import type { TaskObserver } from '../features/tasks/activity.ts'
+import type { TaskObserver } from './task-activity.ts'
 import type { ActivityListener } from '../protocol/activity.ts'
 import type { FormerMember } from '../protocol/members/former.ts'
 import type { StateWatch } from '../protocol/members/table.ts'

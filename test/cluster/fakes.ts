@@ -1,6 +1,6 @@
 /** Surroundings in the hand of a test: time stands still until it is moved, and what is asked of them is written down. */
 import { Settling } from '../../sim/kernel/settle.ts'
-import { type Member, memberOf } from '../../src/cluster/base/member.ts'
+import { type Member, memberOf } from '../../src/cluster/view/member.ts'
 import type { Randomness } from '../../src/protocol/tools/random.ts'
 import type { Address } from '../../src/protocol/types.ts'
 import type { BindOptions, ClusterWatch, LeaveSignal, StoredFile, Surroundings, Timer, Transport, TransportHandlers } from '../../src/runtime/surroundings.ts'

@@ -1,5 +1,5 @@
 /** A cluster that is short of CPU removes no reachable member, and its traffic returns to the idle rate after the last step. */
-import type { Member } from '../../../src/cluster/base/member.ts'
+import type { Member } from '../../../src/cluster/view/member.ts'
 import type { CheckerName } from '../../checks/checker.ts'
 import { SimulationError } from '../../kernel/errors.ts'
 import { IDLE_WINDOW_MS, type InternalScenario } from '../../scenario/internal.ts'

@@ -1,5 +1,5 @@
 /** Where no fault can explain them, suspicions of running members show that their own traffic delays their probes. */
-import type { Member } from '../../../src/cluster/base/member.ts'
+import type { Member } from '../../../src/cluster/view/member.ts'
 import type { CheckerName } from '../../checks/checker.ts'
 import { SimulationError } from '../../kernel/errors.ts'
 import type { InternalScenario } from '../../scenario/internal.ts'

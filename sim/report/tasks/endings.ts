@@ -1,5 +1,5 @@
 /** Why a run of a task has ended, in words. */
-import type { AbortKind } from '../../../src/features/tasks/activity.ts'
+import type { AbortKind } from '../../../src/runtime/task-activity.ts'
 import { abridged } from '../../kernel/long-lines.ts'
 import type { TaskRun } from '../../kernel/task-record.ts'
 import { durationText, timeText } from '../words.ts'

@@ -1,6 +1,6 @@
 /** Finds the peers that members keep off their lists. Only the member that hides one knows of it. */
 import { escaped } from '../../input/characters.ts'
-import type { HidingOption } from '../../cluster/base/view.ts'
+import type { HidingOption } from '../../cluster/view/view.ts'
 import { HIDDEN } from '../../cluster/history/evidence/codec.ts'
 import { namesText } from '../text.ts'
 import { type Account, groupedBy, type Observation } from './observation.ts'

@@ -1,5 +1,5 @@
 /** A stream whose `for await` loop is a handler: its body, and the items that it has yet to read, are work for a leave. */
-import { ItemStream, type Packed, type Packing, type StreamOptions } from '../base/stream.ts'
+import { ItemStream, type Packed, type Packing, type StreamOptions } from '../client/stream.ts'
 import { STAGE, type Stage } from './stages.ts'
 import type { Ticket } from './tickets.ts'
 import type { Entry, Work } from './work.ts'

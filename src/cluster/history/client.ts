@@ -1,5 +1,5 @@
 /** The service's copy of the log. It outlives the engine, and leaves out the peers that the view hides. */
-import type { Client, ClientContext, ClientDefinition } from '../base/client.ts'
+import type { Client, ClientContext, ClientDefinition } from '../client/client.ts'
 import type { Incident } from './incident.ts'
 import { HISTORY, type HistoryEvent } from './layer.ts'
 import { IncidentLog, isRemoval, kindOf } from './log.ts'

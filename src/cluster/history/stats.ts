@@ -1,4 +1,4 @@
-import { counter, type StatRule } from '../base/metrics.ts'
+import { counter, type StatRule } from '../client/metrics.ts'
 import { OWN_CAUSES, REFUSAL_CAUSES, REMOVAL_CAUSES } from './incident.ts'
 
 /** The counts behind `cluster.history()`, since the start. */

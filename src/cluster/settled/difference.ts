@@ -1,6 +1,6 @@
 /** What distinguishes one settled view from the next. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Member } from '../base/member.ts'
+import type { Member } from '../view/member.ts'
 import type { SettledView } from './types.ts'
 
 type List<M> = readonly Member<M>[]

@@ -1,7 +1,7 @@
 /** Decides when a burst of membership changes is over. It has a timer only during a burst or a hold. */
 import type { Surroundings, Timer } from '../../runtime/surroundings.ts'
-import type { Member } from '../base/member.ts'
-import type { MemberEvent, View } from '../base/view.ts'
+import type { Member } from '../view/member.ts'
+import type { MemberEvent, View } from '../view/view.ts'
 import { Damping } from './damping.ts'
 import { isUnchanged } from './difference.ts'
 import type { SettledOptions } from './types.ts'

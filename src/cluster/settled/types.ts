@@ -1,5 +1,5 @@
 /** The public types of `Cluster.settled()`. */
-import type { Member } from '../base/member.ts'
+import type { Member } from '../view/member.ts'
 
 /** Options of `Cluster.settled`. */
 export interface SettledOptions {

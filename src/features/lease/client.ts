@@ -1,6 +1,6 @@
 /** The client of the lease layer: hands out handles, calls the user's stores and words the warnings. */
 import { printed } from '../../input/checks.ts'
-import type { Client, ClientContext, ClientDefinition } from '../../cluster/base/client.ts'
+import type { Client, ClientContext, ClientDefinition } from '../../cluster/client/client.ts'
 import type { Ticket } from '../../cluster/drain/tickets.ts'
 import { RollcallError } from '../../errors.ts'
 import { numeric, type WithText } from '../../input/normalize.ts'

@@ -1,5 +1,5 @@
-import { Emitter, type Handler } from '../../cluster/base/emitter.ts'
-import type { EventContext } from '../../cluster/base/isolate.ts'
+import { Emitter, type Handler } from '../../cluster/client/emitter.ts'
+import type { EventContext } from '../../cluster/client/isolate.ts'
 
 type Call = ReturnType<Emitter['calls']>[number]
 

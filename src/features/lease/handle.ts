@@ -1,6 +1,6 @@
 import { printed } from '../../input/checks.ts'
-import { Emitter, type EventMethod, eventMethods } from '../../cluster/base/emitter.ts'
-import type { EventContext } from '../../cluster/base/isolate.ts'
+import { Emitter, type EventMethod, eventMethods } from '../../cluster/client/emitter.ts'
+import type { EventContext } from '../../cluster/client/isolate.ts'
 import { RollcallError } from '../../errors.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../runtime/surroundings.ts'
 import { GainHandlers, type Job } from './gain-handlers.ts'

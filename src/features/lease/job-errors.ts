@@ -1,5 +1,5 @@
 /** Tells a job that has stopped as its signal asked from one that has failed. */
-import type { EventContext } from '../../cluster/base/isolate.ts'
+import type { EventContext } from '../../cluster/client/isolate.ts'
 import type { Surroundings } from '../../runtime/surroundings.ts'
 import { isOnlyAbort } from '../../input/thrown.ts'
 import type { LeaseTerm } from './lease.ts'

@@ -1,7 +1,7 @@
 /** The cluster's side of `rollcall/objects`: what it counts for each kind, and what it lends to that entry point. */
 import type { Drain } from '../../cluster/drain/drain.ts'
-import { counter, gauge, type StatRule } from '../../cluster/base/metrics.ts'
-import type { Warn } from '../../cluster/base/warn.ts'
+import { counter, gauge, type StatRule } from '../../cluster/client/metrics.ts'
+import type { Warn } from '../../cluster/client/warn.ts'
 import { RollcallError } from '../../errors.ts'
 import type { DirectClient } from '../messaging/direct/client.ts'
 import type { Method, MethodOptions } from '../messaging/direct/method.ts'

@@ -9,7 +9,7 @@ import { Deadlines } from '../../protocol/tools/deadlines.ts'
 import { hashText } from '../../protocol/tools/hash.ts'
 import type { Instant } from '../../protocol/types.ts'
 import { UINT32_MAX } from '../../wire/limits.ts'
-import { ownersOf } from '../../cluster/base/choices.ts'
+import { ownersOf } from '../../cluster/view/choices.ts'
 
 export interface Standing {
   /** Lower is better. */

@@ -1,7 +1,7 @@
 /** The errors and warnings of a pool. Each begins with the pool's name, if it has one. */
 import { escaped } from '../../input/characters.ts'
 import { printed } from '../../input/checks.ts'
-import { forCaller, forCallers } from '../../cluster/base/caller.ts'
+import { forCaller, forCallers } from '../../cluster/client/caller.ts'
 import { type ErrorCode, messageOf, RollcallError } from '../../errors.ts'
 import { errorChain, summaryOf } from '../../input/thrown.ts'
 import { endpointWithoutSecrets, withoutSecrets } from './secrets.ts'

@@ -1,5 +1,5 @@
 /** Runs `open` and `close` for one client. It is opened at its first use, and again if that has failed. */
-import { Pending } from '../../cluster/base/pending.ts'
+import { Pending } from '../../cluster/client/pending.ts'
 import { inStartContext, type Surroundings } from '../../runtime/surroundings.ts'
 import { hungCallbackError, type PoolName } from './errors.ts'
 

@@ -1,8 +1,8 @@
 /** One process at one endpoint: runs its tries and checks, and passes each outcome to the parts that it concerns. */
-import type { Member } from '../../cluster/base/member.ts'
-import { onAbort } from '../../cluster/base/signals.ts'
+import type { Member } from '../../cluster/view/member.ts'
+import { onAbort } from '../../cluster/client/signals.ts'
 import type { Surroundings } from '../../runtime/surroundings.ts'
-import { suspicionRank, SUSPICION_RANKS } from '../../cluster/base/choices.ts'
+import { suspicionRank, SUSPICION_RANKS } from '../../cluster/view/choices.ts'
 import { Attempt, type AttemptContext, type Failure, type Outcome } from './attempt.ts'
 import type { Standing } from './balancer.ts'
 import { type Blame, blameFor } from './blame.ts'

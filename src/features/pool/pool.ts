@@ -14,11 +14,11 @@
  * | May the call go on to another?       | here, retry-budget.ts                        |
  * | When is a client opened and closed?  | clients.ts, shared-client.ts, lazy-client.ts |
  */
-import { withCaller } from '../../cluster/base/caller.ts'
+import { withCaller } from '../../cluster/client/caller.ts'
 import { atOnce } from '../../input/checks.ts'
-import type { MemberEvent, View } from '../../cluster/base/view.ts'
+import type { MemberEvent, View } from '../../cluster/view/view.ts'
 import { hashText } from '../../protocol/tools/hash.ts'
-import { ownersOf } from '../../cluster/base/choices.ts'
+import { ownersOf } from '../../cluster/view/choices.ts'
 import type { RollcallError } from '../../errors.ts'
 import type { Failure } from './attempt.ts'
 import { Balancer } from './balancer.ts'

@@ -1,6 +1,6 @@
 /** The pools of one cluster, and what they share. */
 import { timeoutsOf } from '../shared/reply-timeouts.ts'
-import type { MemberEvent } from '../../cluster/base/view.ts'
+import type { MemberEvent } from '../../cluster/view/view.ts'
 import type { RollcallError } from '../../errors.ts'
 import { namesWarning } from './errors.ts'
 import { poolSettings } from './options.ts'

@@ -1,7 +1,7 @@
 /** Which peers a pool has. It follows the member list, `endpoint`, `weight` and `keepFailedMs`. */
 import { atOnce } from '../../input/checks.ts'
-import type { Member } from '../../cluster/base/member.ts'
-import type { MemberEvent } from '../../cluster/base/view.ts'
+import type { Member } from '../../cluster/view/member.ts'
+import type { MemberEvent } from '../../cluster/view/view.ts'
 import type { Timer } from '../../runtime/surroundings.ts'
 import { guarded, wrongResult } from './errors.ts'
 import { Peer, type PeerContext } from './peer.ts'

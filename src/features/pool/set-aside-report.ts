@@ -1,5 +1,5 @@
 /** Warns the operator about a peer that is set aside although its member answers, which no event would show. */
-import type { Member } from '../../cluster/base/member.ts'
+import type { Member } from '../../cluster/view/member.ts'
 import type { Warnings } from '../../runtime/warnings.ts'
 import type { Surroundings, Timer } from '../../runtime/surroundings.ts'
 import type { Failure } from './attempt.ts'

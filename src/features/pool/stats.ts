@@ -1,5 +1,5 @@
 /** What the pools of a cluster count, and their metrics. */
-import { counter, gauge, type StatRule } from '../../cluster/base/metrics.ts'
+import { counter, gauge, type StatRule } from '../../cluster/client/metrics.ts'
 
 /** The numbers of the pools that share a name. The counts include those that are closed. */
 export interface NamedPoolStats {

@@ -1,5 +1,5 @@
 /** The public types of `Cluster.pool`. */
-import type { Member } from '../../cluster/base/member.ts'
+import type { Member } from '../../cluster/view/member.ts'
 import type { TextFor } from '../../input/normalize.ts'
 
 /** What a call or a check gets beside its client. */

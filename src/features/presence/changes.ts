@@ -1,5 +1,5 @@
-import type { Emitter } from '../../cluster/base/emitter.ts'
-import type { Member } from '../../cluster/base/member.ts'
+import type { Emitter } from '../../cluster/client/emitter.ts'
+import type { Member } from '../../cluster/view/member.ts'
 import type { Entries } from './entries.ts'
 
 /** Reports that these keys of the member's entries have changed. */

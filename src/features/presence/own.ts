@@ -1,6 +1,6 @@
 import { printed } from '../../input/checks.ts'
-import type { ClientContext } from '../../cluster/base/client.ts'
-import type { Emitter } from '../../cluster/base/emitter.ts'
+import type { ClientContext } from '../../cluster/client/client.ts'
+import type { Emitter } from '../../cluster/client/emitter.ts'
 import { RollcallError } from '../../errors.ts'
 import type { Account } from '../../protocol/tools/memory.ts'
 import type { Timer } from '../../runtime/surroundings.ts'

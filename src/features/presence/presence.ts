@@ -1,5 +1,5 @@
 /** The public types of presence. */
-import type { Member } from '../../cluster/base/member.ts'
+import type { Member } from '../../cluster/view/member.ts'
 import type { WithText } from '../../input/normalize.ts'
 
 /** A result of {@link ClusterPresence.find}. */

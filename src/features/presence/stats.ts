@@ -1,4 +1,4 @@
-import { counter, gauge, type StatRule } from '../../cluster/base/metrics.ts'
+import { counter, gauge, type StatRule } from '../../cluster/client/metrics.ts'
 
 /** Presence entries. Bytes are counted as for the limits. */
 export interface PresenceStats {

@@ -1,5 +1,5 @@
-import { gauge, type StatRule } from '../../cluster/base/metrics.ts'
-import type { Memory } from '../../cluster/base/memory.ts'
+import { gauge, type StatRule } from '../../cluster/client/metrics.ts'
+import type { Memory } from '../../cluster/client/memory.ts'
 
 /** The memory for messages that wait. */
 export interface MemoryStats {

@@ -3,12 +3,12 @@
  * seen it. Only then, or if it was never sent, does the caller try again.
  */
 import { printed } from '../../input/checks.ts'
-import { withCaller } from '../../cluster/base/caller.ts'
+import { withCaller } from '../../cluster/client/caller.ts'
 import type { Entry } from '../../cluster/drain/work.ts'
-import { Pending } from '../../cluster/base/pending.ts'
+import { Pending } from '../../cluster/client/pending.ts'
 import { type CallContext, type CallOptions, type Method, RollcallError } from '../../index.ts'
 import { isBytes } from '../../input/realm.ts'
-import type { TasksClient, TasksContext } from './client.ts'
+import type { TasksClient, TasksContext } from './transport/client.ts'
 import { decodeCallPayload, encodeCallPayload } from '../shared/payload/values.ts'
 import { closedError } from './arguments.ts'
 import { idOf } from './keys.ts'

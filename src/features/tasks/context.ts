@@ -1,4 +1,4 @@
-import { checkHandler } from '../../cluster/base/isolate.ts'
+import { checkHandler } from '../../cluster/client/isolate.ts'
 import type { CallContext } from '../../index.ts'
 import type { TaskContext } from './types.ts'
 

@@ -1,7 +1,7 @@
 /** The tasks of one name on this member. It outlasts its handle until they have stopped, and a new handle takes it over. */
-import type { TasksContext } from './client.ts'
-import type { Delivery, Role, StatementEvent, TasksCommand } from './commands.ts'
-import type { TaskStats } from './stats.ts'
+import type { TasksContext } from './transport/client.ts'
+import type { Delivery, Role, StatementEvent, TasksCommand } from './transport/commands.ts'
+import type { TaskStats } from './transport/stats.ts'
 import { inStartContext, type Timer } from '../../runtime/surroundings.ts'
 import type { Settings } from './arguments.ts'
 import type { Directory, Place } from './calls.ts'

@@ -1,7 +1,7 @@
 /** All tasks of one member: passes the layer's events and the member's lifecycle on to each name. */
 import { RollcallError } from '../../index.ts'
-import type { TasksClient, TasksContext, TasksPlugin } from './client.ts'
-import type { TasksEvent } from './commands.ts'
+import type { TasksClient, TasksContext, TasksPlugin } from './transport/client.ts'
+import type { TasksEvent } from './transport/commands.ts'
 import type { Settings } from './arguments.ts'
 import { Calls } from './calls.ts'
 import { Group, type Shared } from './group.ts'

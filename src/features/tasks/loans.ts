@@ -1,5 +1,5 @@
 /** While most tasks of this host fail, it lends their keys to fit hosts. It takes one back now and then, as a trial. */
-import type { Warn } from '../../cluster/base/warn.ts'
+import type { Warn } from '../../cluster/client/warn.ts'
 import type { Surroundings } from '../../runtime/surroundings.ts'
 import { Alarm } from './alarm.ts'
 import { allowsLoans } from './assignment.ts'

@@ -1,5 +1,5 @@
 /** Keeps an assignment up to date with the hosts' lists and holdings, in slices. */
-import type { Warn } from '../../cluster/base/warn.ts'
+import type { Warn } from '../../cluster/client/warn.ts'
 import type { Surroundings } from '../../runtime/surroundings.ts'
 import { Alarm } from './alarm.ts'
 import { assign, type Assignment, type Candidate } from './assignment.ts'

@@ -1,6 +1,6 @@
 /** The warnings about single tasks of one name. */
 import { isObject, printed } from '../../input/checks.ts'
-import type { Warn } from '../../cluster/base/warn.ts'
+import type { Warn } from '../../cluster/client/warn.ts'
 import { summaryOf } from '../../input/thrown.ts'
 import type { ErrorSource, Run } from './run.ts'
 import type { TaskKey } from './types.ts'

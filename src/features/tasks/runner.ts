@@ -1,8 +1,8 @@
 /** The keys that this member holds. It calls the user's code in batches, since thousands of keys can move at once. */
 import type { Drain } from '../../cluster/drain/drain.ts'
 import type { Entry } from '../../cluster/drain/work.ts'
-import type { Warn } from '../../cluster/base/warn.ts'
-import type { AbortKind } from './activity.ts'
+import type { Warn } from '../../cluster/client/warn.ts'
+import type { AbortKind } from '../../runtime/task-activity.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Settings } from './arguments.ts'
 import type { Id } from './keys.ts'

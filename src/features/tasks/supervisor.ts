@@ -1,5 +1,5 @@
 /** Keeps the task of one key running, until it is stopped. It has all the deadlines of a run. */
-import type { AbortKind } from './activity.ts'
+import type { AbortKind } from '../../runtime/task-activity.ts'
 import { fraction } from '../../protocol/tools/random.ts'
 import { inStartContext, type Surroundings, type Timer } from '../../runtime/surroundings.ts'
 import { type ErrorSource, type Outcome, Run, type RunOwner } from './run.ts'

@@ -1,5 +1,5 @@
 /** Says why keys have not started. */
-import type { TasksContext } from './client.ts'
+import type { TasksContext } from './transport/client.ts'
 import { Alarm } from './alarm.ts'
 import type { Claims } from './claims.ts'
 import type { Peer } from './peer.ts'

@@ -5,7 +5,7 @@
  * A promise for each call would take more memory than a small message, so a topic's consecutive calls form a batch with
  * one outcome. The layer refuses a batch from its first message if it can, and the outcome is then exact.
  */
-import type { ClientContext } from '../../cluster/base/client.ts'
+import type { ClientContext } from '../../cluster/client/client.ts'
 import { RollcallError } from '../../errors.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Missed, TopicsCommand } from './commands.ts'

@@ -1,5 +1,5 @@
-import type { ClientContext } from '../../cluster/base/client.ts'
-import { Pending } from '../../cluster/base/pending.ts'
+import type { ClientContext } from '../../cluster/client/client.ts'
+import { Pending } from '../../cluster/client/pending.ts'
 import { budgetText, shareOf } from '../../protocol/tools/memory.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Timer } from '../../runtime/surroundings.ts'

@@ -4,8 +4,8 @@
  * Most gaps lose nothing: a crash gives one on every topic, and so does a start beside a busy publisher. So only a gap
  * from a member whose messages the subscription has had is worth a warning.
  */
-import type { Member } from '../../cluster/base/member.ts'
-import type { Warn } from '../../cluster/base/warn.ts'
+import type { Member } from '../../cluster/view/member.ts'
+import type { Warn } from '../../cluster/client/warn.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import type { Surroundings } from '../../runtime/surroundings.ts'
 

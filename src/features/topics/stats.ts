@@ -1,4 +1,4 @@
-import { counter, gauge, type StatRule } from '../../cluster/base/metrics.ts'
+import { counter, gauge, type StatRule } from '../../cluster/client/metrics.ts'
 
 /** Totals over all topics. */
 export interface TopicStats {

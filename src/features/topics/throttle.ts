@@ -1,4 +1,4 @@
-import type { ClientContext } from '../../cluster/base/client.ts'
+import type { ClientContext } from '../../cluster/client/client.ts'
 import type { Timer } from '../../runtime/surroundings.ts'
 import { CREDIT_LIFETIME_MS } from '../shared/streams/limits.ts'
 import type { TopicsCommand, TopicsEvent } from './commands.ts'

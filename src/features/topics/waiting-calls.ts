@@ -1,4 +1,4 @@
-import type { ClientContext } from '../../cluster/base/client.ts'
+import type { ClientContext } from '../../cluster/client/client.ts'
 import { RollcallError } from '../../errors.ts'
 
 /** What a call of `publish()` waits for. */

@@ -1,6 +1,6 @@
 /** Each cell of the lifecycle's table, against what the public call does in that phase. */
 import { describe, expect, it, vi } from 'vitest'
-import { Lifecycle, OUTCOMES } from '../../../src/cluster/base/lifecycle.ts'
+import { Lifecycle, OUTCOMES } from '../../../src/cluster/client/lifecycle.ts'
 import { ORDINARY_KEY, ordinaryOptions } from '../../ordinary.ts'
 import { Town } from '../virtual-clusters.ts'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { PART_BYTES } from '../../../src/features/tasks/codec.ts'
+import { PART_BYTES } from '../../../src/features/tasks/transport/codec.ts'
 import { Declarations } from '../../../src/features/tasks/declarations.ts'
 import { idOf, KEYS_LIMIT, listOf } from '../../../src/features/tasks/keys.ts'
 import { Peer } from '../../../src/features/tasks/peer.ts'

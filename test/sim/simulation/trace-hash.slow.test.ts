@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { Simulation, type Host } from '../../../sim/index.ts'
 import type { Cluster } from '../../../src/api/cluster.ts'
 import type { ClusterEvents } from '../../../src/cluster/listeners.ts'
-import type { Member } from '../../../src/cluster/base/member.ts'
+import type { Member } from '../../../src/cluster/view/member.ts'
 import type { RandomPurpose } from '../../../src/protocol/tools/random.ts'
 import { answersNode } from '../node/hosts.ts'
 

@@ -1,5 +1,5 @@
 /** Tells the layer which peers the view hides, since the user's options run only on this side of the port. */
-import type { Client, ClientContext, ClientDefinition } from '../../base/client.ts'
+import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
 import type { PeerEvent } from '../../../protocol/outbox.ts'
 import { EVIDENCE, type EvidenceCommand } from './layer.ts'
 

@@ -1,5 +1,5 @@
 /** Answers `rollcall why` from the history and the trail. It keeps no state about the asker, and sets no timer. */
-import type { HidingOption } from '../../base/view.ts'
+import type { HidingOption } from '../../view/view.ts'
 import type { Absence } from '../../../protocol/detection/absences.ts'
 import { AMPLIFICATION } from '../../../protocol/types.ts'
 import type { Layer, LayerContext, LayerDefinition, Origin } from '../../../protocol/layer.ts'

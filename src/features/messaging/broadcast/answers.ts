@@ -1,6 +1,6 @@
 /** The outcome of one `askAll()`: the replies, and then an error if they are incomplete. */
-import type { Member } from '../../../cluster/base/member.ts'
-import { ItemStream } from '../../../cluster/base/stream.ts'
+import type { Member } from '../../../cluster/view/member.ts'
+import { ItemStream } from '../../../cluster/client/stream.ts'
 import { RollcallError } from '../../../errors.ts'
 
 /** The members that an error names. */

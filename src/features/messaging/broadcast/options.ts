@@ -1,4 +1,4 @@
-import type { Member } from '../../../cluster/base/member.ts'
+import type { Member } from '../../../cluster/view/member.ts'
 
 /** Options of `Cluster.askAll`. */
 export interface AskAllOptions<M = unknown> {

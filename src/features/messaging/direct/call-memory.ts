@@ -1,5 +1,5 @@
 /** Bounds the memory of open requests. A peer that is slow but alive would otherwise let them pile up without end. */
-import { type Memory, recordCost } from '../../../cluster/base/memory.ts'
+import { type Memory, recordCost } from '../../../cluster/client/memory.ts'
 import { RollcallError } from '../../../errors.ts'
 import { budgetText } from '../../../protocol/tools/memory.ts'
 import type { OutboundRequest } from './commands.ts'

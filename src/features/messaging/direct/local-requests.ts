@@ -5,7 +5,7 @@
  * socket from being read, and a simulation's time from passing. Each is announced by an event of the layer, so that
  * what its handler calls takes effect when that handler returns.
  */
-import type { ClientContext } from '../../../cluster/base/client.ts'
+import type { ClientContext } from '../../../cluster/client/client.ts'
 import type { Timer } from '../../../runtime/surroundings.ts'
 import type { DirectCommand } from './commands.ts'
 

@@ -1,7 +1,7 @@
 /** The object that `Cluster.method` returns. */
 import { callable, objectOf, optional, printed, problemList, problemsOf } from '../../../input/checks.ts'
-import { withCaller } from '../../../cluster/base/caller.ts'
-import { refuseExtra } from '../../../cluster/base/ignored-arguments.ts'
+import { withCaller } from '../../../cluster/client/caller.ts'
+import { refuseExtra } from '../../../cluster/client/ignored-arguments.ts'
 import { RollcallError } from '../../../errors.ts'
 import type { WithText } from '../../../input/normalize.ts'
 import type { MethodHandler, MethodHandlers } from './method-handlers.ts'

@@ -1,4 +1,4 @@
-import { counter, gauge, type StatRule } from '../../../cluster/base/metrics.ts'
+import { counter, gauge, type StatRule } from '../../../cluster/client/metrics.ts'
 
 /** How this member's calls of one method have ended. */
 export interface CallCounts {

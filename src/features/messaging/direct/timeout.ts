@@ -1,5 +1,5 @@
 /** Explains a request's timeout by what the caller knows. */
-import type { Member } from '../../../cluster/base/member.ts'
+import type { Member } from '../../../cluster/view/member.ts'
 import { RollcallError } from '../../../errors.ts'
 import { STALL_ADVICE, type StallCause } from '../../shared/streams/stall-cause.ts'
 

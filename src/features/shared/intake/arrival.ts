@@ -1,8 +1,8 @@
 /** A message for the `message` event, from its arrival until every handler and reader has had it. */
 import type { Packer } from '../payload/packer.ts'
 import type { Ticket } from '../../../cluster/drain/tickets.ts'
-import type { Member } from '../../../cluster/base/member.ts'
-import type { Message, MessageHow, Reply } from '../../../cluster/base/message.ts'
+import type { Member } from '../../../cluster/view/member.ts'
+import type { Message, MessageHow, Reply } from '../../../cluster/client/message.ts'
 import type { Losses } from './losses.ts'
 import type { Delivery } from './mailbox.ts'
 import type { Recipients } from './received-message.ts'

@@ -4,7 +4,7 @@
  * The wait ends a minute after the first of them, or a standby would run the commands of long ago.
  */
 import { STOP_TIMEOUT_MS } from '../../../protocol/tools/queue-limits.ts'
-import type { Member } from '../../../cluster/base/member.ts'
+import type { Member } from '../../../cluster/view/member.ts'
 import type { QueueContext } from './handler-queue.ts'
 import type { Held, Reprieve } from './hold.ts'
 import type { SenderHolds } from './sender-holds.ts'

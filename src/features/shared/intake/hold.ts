@@ -4,12 +4,12 @@
  *
  * A held message is released through the inbox, and it does not expire once it is ready.
  */
-import { UNPACKED_SHARE } from '../../../cluster/base/stream.ts'
+import { UNPACKED_SHARE } from '../../../cluster/client/stream.ts'
 import { Queue } from '../../../protocol/tools/queue.ts'
 import type { Surroundings, Timer } from '../../../runtime/surroundings.ts'
 import { earlierOf, type Ticket } from '../../../cluster/drain/tickets.ts'
 import { ANY_HANDLER, type Entry, type Work } from '../../../cluster/drain/work.ts'
-import type { Memory } from '../../../cluster/base/memory.ts'
+import type { Memory } from '../../../cluster/client/memory.ts'
 import { type Inbox, SHARED_TURN } from './inbox.ts'
 import type { SenderHolds } from './sender-holds.ts'
 

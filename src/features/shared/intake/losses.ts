@@ -1,7 +1,7 @@
 import { budgetText, type MemoryBudget } from '../../../protocol/tools/memory.ts'
-import type { Lifecycle } from '../../../cluster/base/lifecycle.ts'
+import type { Lifecycle } from '../../../cluster/client/lifecycle.ts'
 import { refusal } from './refusal.ts'
-import type { Warn } from '../../../cluster/base/warn.ts'
+import type { Warn } from '../../../cluster/client/warn.ts'
 
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',

@@ -1,6 +1,6 @@
 /** One handler of the `message` event, and the messages that wait for it. */
 import type { Ticket } from '../../../cluster/drain/tickets.ts'
-import type { Isolated } from '../../../cluster/base/isolate.ts'
+import type { Isolated } from '../../../cluster/client/isolate.ts'
 import type { Arrival } from './arrival.ts'
 import { MESSAGE_BYTES } from './footprint.ts'
 import { type DropCause, HandlerQueue, type QueueContext } from './handler-queue.ts'

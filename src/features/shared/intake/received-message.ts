@@ -1,6 +1,6 @@
 import type { RemoteFailure } from '../../../errors.ts'
-import type { Member } from '../../../cluster/base/member.ts'
-import type { Message, MessageHow, Reply } from '../../../cluster/base/message.ts'
+import type { Member } from '../../../cluster/view/member.ts'
+import type { Message, MessageHow, Reply } from '../../../cluster/client/message.ts'
 
 /** A request to this member alone, which its caller may give up. */
 export interface Request {

@@ -8,7 +8,7 @@
 import type { Account } from '../../../protocol/tools/memory.ts'
 import { HOLD_REFRESH_MS, STALL_TIMEOUT_MS } from '../../../protocol/tools/queue-limits.ts'
 import type { Surroundings, Timer } from '../../../runtime/surroundings.ts'
-import type { Member } from '../../../cluster/base/member.ts'
+import type { Member } from '../../../cluster/view/member.ts'
 
 /**
  * `hold` refuses or delays new messages, until `release`. `stop` comes only beside it, and lasts until `resume`.

@@ -2,8 +2,8 @@
 import type { PeerEvent } from '../../../protocol/outbox.ts'
 import { BoundedMap } from '../../../protocol/tools/bounded-map.ts'
 import type { Claim, Life } from '../../../protocol/types.ts'
-import type { Member } from '../../../cluster/base/member.ts'
-import type { MemberEvent, View } from '../../../cluster/base/view.ts'
+import type { Member } from '../../../cluster/view/member.ts'
+import type { MemberEvent, View } from '../../../cluster/view/view.ts'
 
 export type Sender = Pick<Life, 'name' | 'instance'>
 

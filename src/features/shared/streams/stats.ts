@@ -1,4 +1,4 @@
-import { counter, gauge, type StatRule } from '../../../cluster/base/metrics.ts'
+import { counter, gauge, type StatRule } from '../../../cluster/client/metrics.ts'
 
 /** The reliable streams that carry direct messages, topics and presence. */
 export interface StreamStats {

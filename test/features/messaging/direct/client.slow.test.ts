@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../../sim/index.ts'
 import type { Cluster } from '../../../../src/api/cluster.ts'
 import { HOLD_MS } from '../../../../src/features/shared/intake/hold.ts'
-import type { Message } from '../../../../src/cluster/base/message.ts'
+import type { Message } from '../../../../src/cluster/client/message.ts'
 import { Town } from '../../../cluster/virtual-clusters.ts'
 
 const wordsOf = ({ from, data }: Message): string => `${from.name} ${String(data)}`

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { checkProperty, play, type Scenario } from '../../../../sim/index.ts'
 import { localReplayer } from '../../../../sim/search/replayer.ts'
-import { View } from '../../../../src/cluster/base/view.ts'
+import { View } from '../../../../src/cluster/view/view.ts'
 import { IS_FULL, sample } from '../../../full.ts'
 import { program as builtCommand } from '../../cli/support.ts'
 import { answersNode } from '../../node/hosts.ts'

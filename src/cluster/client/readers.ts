@@ -6,7 +6,7 @@ import type { Memory } from './memory.ts'
 import type { ClusterEvent } from './message.ts'
 import { onAbort } from './signals.ts'
 import type { ItemStream } from './stream.ts'
-import type { View } from './view.ts'
+import type { View } from '../view/view.ts'
 
 /**
  * How many unread membership events a reader may leave behind, in addition to those with which it begins. Beyond that its stream ends

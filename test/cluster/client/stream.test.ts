@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ItemStream } from '../../../src/cluster/base/stream.ts'
+import { ItemStream } from '../../../src/cluster/client/stream.ts'
 import { Account } from '../../../src/protocol/tools/memory.ts'
 
 it('A reader loses its unread messages beyond half of the account, and keeps other events', async () => {

@@ -1,7 +1,7 @@
 import { on, once } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
-import { Emitter } from '../../../src/cluster/base/emitter.ts'
+import { Emitter } from '../../../src/cluster/client/emitter.ts'
 import { Cluster } from '../../../src/index.ts'
 import { Town } from '../virtual-clusters.ts'
 

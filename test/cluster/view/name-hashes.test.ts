@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { KNOWN_BYTES_LIMIT, knownNameBytes, nameHashes } from '../../../src/cluster/base/name-hashes.ts'
+import { KNOWN_BYTES_LIMIT, knownNameBytes, nameHashes } from '../../../src/cluster/view/name-hashes.ts'
 import { hashText } from '../../../src/protocol/tools/hash.ts'
 
 const listOf = (prefix, length) => Array.from({ length }, (_, index) => ({ name: `${prefix}-7d9f8b6c54-${index}` }))

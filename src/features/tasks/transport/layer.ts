@@ -2,17 +2,17 @@
  * Delivers the latest statement of `rollcall/tasks` to each peer, and answers for a member that is no host. It has
  * datagrams of its own, since a stream waits while the service is behind with its messages.
  */
-import type { Absence } from '../../protocol/detection/absences.ts'
-import { type RoundTrip, timeoutOf, withSample } from '../../protocol/detection/round-trip.ts'
-import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
-import type { PeerEvent } from '../../protocol/outbox.ts'
-import type { Task } from '../../protocol/schedule.ts'
-import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
-import { Deadlines } from '../../protocol/tools/deadlines.ts'
-import { type Address, type Claim, hasFeature, type Instance, type Instant, later } from '../../protocol/types.ts'
-import type { Routes } from '../shared/routes/routes.ts'
-import { Stall } from '../shared/routes/stall.ts'
-import { STREAMS } from '../shared/streams/layer.ts'
+import type { Absence } from '../../../protocol/detection/absences.ts'
+import { type RoundTrip, timeoutOf, withSample } from '../../../protocol/detection/round-trip.ts'
+import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../../protocol/layer.ts'
+import type { PeerEvent } from '../../../protocol/outbox.ts'
+import type { Task } from '../../../protocol/schedule.ts'
+import { BoundedMap } from '../../../protocol/tools/bounded-map.ts'
+import { Deadlines } from '../../../protocol/tools/deadlines.ts'
+import { type Address, type Claim, hasFeature, type Instance, type Instant, later } from '../../../protocol/types.ts'
+import type { Routes } from '../../shared/routes/routes.ts'
+import { Stall } from '../../shared/routes/stall.ts'
+import { STREAMS } from '../../shared/streams/layer.ts'
 import {
   HELLO,
   PART_BYTES,

@@ -1,6 +1,6 @@
 /** The datagrams that carry the statements of `rollcall/tasks`. src/docs/internals/tasks.md specifies them. */
-import { isBytes } from '../../input/realm.ts'
-import type { Instance } from '../../protocol/types.ts'
+import { isBytes } from '../../../input/realm.ts'
+import type { Instance } from '../../../protocol/types.ts'
 import {
   ARRAY_WIDTH,
   type Bodies,
@@ -9,8 +9,8 @@ import {
   LONG_ARRAY_WIDTH,
   textWidth,
   UINT32_WIDTH,
-} from '../../wire/body.ts'
-import { type Fields, idBytes, idOf, isCursor, isSafeUint, isUint } from '../../wire/fields.ts'
+} from '../../../wire/body.ts'
+import { type Fields, idBytes, idOf, isCursor, isSafeUint, isUint } from '../../../wire/fields.ts'
 
 /** With the longest names, such a part still fits into a small datagram, and so does an ack with that many users. */
 export const PART_BYTES = 912

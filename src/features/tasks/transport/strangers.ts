@@ -2,12 +2,12 @@
  * The users of tasks that a peer has named, and that this member has yet to list. Of two newcomers with a peer in
  * common, the later one to greet that peer waits here until it can ask the other.
  */
-import type { LayerContext } from '../../protocol/layer.ts'
-import { isGracefulLeave, type PeerEvent } from '../../protocol/outbox.ts'
-import type { Task } from '../../protocol/schedule.ts'
-import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
-import { Deadlines } from '../../protocol/tools/deadlines.ts'
-import { type Instance, type Instant, later } from '../../protocol/types.ts'
+import type { LayerContext } from '../../../protocol/layer.ts'
+import { isGracefulLeave, type PeerEvent } from '../../../protocol/outbox.ts'
+import type { Task } from '../../../protocol/schedule.ts'
+import { BoundedMap } from '../../../protocol/tools/bounded-map.ts'
+import { Deadlines } from '../../../protocol/tools/deadlines.ts'
+import { type Instance, type Instant, later } from '../../../protocol/types.ts'
 import type { TasksEvent } from './commands.ts'
 
 /** For how long the answer of a peer that has left still counts. It can no longer say that a stranger has gone. */

@@ -9,7 +9,7 @@ import type { EventContext } from './isolate.ts'
 import type { Lifecycle } from './lifecycle.ts'
 import type { Memory } from './memory.ts'
 import type { StatRule } from './metrics.ts'
-import type { MemberEvent, View } from './view.ts'
+import type { MemberEvent, View } from '../view/view.ts'
 import type { Warn } from './warn.ts'
 
 export interface ClientContext<M, Command> {

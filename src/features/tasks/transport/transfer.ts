@@ -1,5 +1,5 @@
 /** The two ends of one statement on its way. */
-import type { Stall } from '../shared/routes/stall.ts'
+import type { Stall } from '../../shared/routes/stall.ts'
 import { PART_BYTES, type TasksPart } from './codec.ts'
 
 const EARLY_RETRY_AFTER = 3

@@ -1,6 +1,6 @@
 /** The argument of the `message` event. */
-import type { Member } from './member.ts'
-import type { MemberEvent } from './view.ts'
+import type { Member } from '../view/member.ts'
+import type { MemberEvent } from '../view/view.ts'
 
 /** What happened to another member, or a message from its service: `events()` yields these. */
 export type ClusterEvent<M = unknown, D = unknown> =

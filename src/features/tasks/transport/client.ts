@@ -1,6 +1,6 @@
 /** Where `rollcall/tasks` plugs in, so that a service without tasks loads none of it. */
-import type { Client, ClientContext, ClientDefinition } from '../../cluster/base/client.ts'
-import { DIRECT_CLIENT, type DirectClient } from '../messaging/direct/client.ts'
+import type { Client, ClientContext, ClientDefinition } from '../../../cluster/client/client.ts'
+import { DIRECT_CLIENT, type DirectClient } from '../../messaging/direct/client.ts'
 import type { TasksCommand, TasksEvent } from './commands.ts'
 import { TASKS } from './layer.ts'
 import { TASK_METRICS } from './stats.ts'
