@@ -1,6 +1,6 @@
 /**
  * The rules that keep a test from passing if it has tested nothing, or if its condition cannot fail. `checkProperty`, `play`
- * and the commands all apply this table, and `src/docs/internals/simulator-rules.md` lists it.
+ * and the commands all apply this table, and `src/docs/reference/simulator-rules.md` lists it.
  */
 import { escaped } from '../../src/input/characters.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'

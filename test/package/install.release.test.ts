@@ -88,7 +88,7 @@ describe.each([
 })
 
 describe.runIf(process.platform === 'linux')("The manual's command for a git URL", () => {
-  const blocks = blocksIn(read('src/docs/internals/git-install.md')).filter(({ text }) => text.includes('git+file:'))
+  const blocks = blocksIn(read('src/docs/reference/git-install.md')).filter(({ text }) => text.includes('git+file:'))
   const shell = async (project, script) =>
     output(
       project.folder,

@@ -5,7 +5,7 @@ import { MessageType } from '../../../src/features/socket-io/contract.ts'
 import { decode, encode } from '../../../src/features/socket-io/values.ts'
 import { read } from '../../repository.ts'
 
-const page = read('src/docs/internals/socket-io.md')
+const page = read('src/features/socket-io/README.md')
 
 it('numbers the message types as the page does', () => {
   const rows = [...page.matchAll(/^\| (\d+) \| `([A-Z_]+)`/gm)].map(([, type, name]) => [name, Number(type)])

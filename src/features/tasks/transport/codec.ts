@@ -1,4 +1,4 @@
-/** The datagrams that carry the statements of `rollcall/tasks`. src/docs/internals/tasks.md specifies them. */
+/** The datagrams that carry the statements of `rollcall/tasks`. src/features/tasks/README.md specifies them. */
 import { isBytes } from '../../../input/realm.ts'
 import type { Instance } from '../../../protocol/types.ts'
 import {

@@ -55,7 +55,7 @@ it('calls nothing harmless that the simulator has to replace', () => {
 it('has a watcher and a line in the manual for each API that is said to warn', () => {
   const warnings = GUARDED_APIS.filter(({ action, scope }) => action === 'warn' && scope !== 'plain')
   const watched = warnings.flatMap(({ paths }) => paths.split(/\W+/))
-  const documented = read('src/docs/internals/guarded-apis.md').split(/\W+/)
+  const documented = read('src/docs/reference/guarded-apis.md').split(/\W+/)
   const warned = Object.values(TABLE).flatMap((verdicts) => verdicts.warned?.split(/\s+/) ?? [])
   expect(warned.filter((name) => !watched.includes(name) || !documented.includes(name))).toEqual([])
 })
