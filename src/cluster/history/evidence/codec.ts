@@ -85,6 +85,12 @@ export interface EvidenceReply {
 
 export type EvidenceMessage = EvidenceRequest | EvidenceReply
 
+declare module '../../../protocol/types.ts' {
+  interface LayerMessages {
+    readonly evidence: EvidenceMessage
+  }
+}
+
 /** With this many, the largest item still fits into a reply. */
 export const MOST_ACCUSERS = 5
 
