@@ -69,10 +69,13 @@ it('Objects in use stay beside garbage, and a cache that has warmed after their 
     globalThis.cache = Array.from({ length: 20 }, () => Array(131_072).fill(0.5))
     const requests = []
     for (let count = 0; count < 3000; count++) {
+      if (count === 500) console.log(cluster.stats().objectsByKind.list.loads)
       await read('k' + (count % 50))
       requests[count % 100] = Array(6400).fill(0.5)
     }`
-  expect(await inSmallHeap('Array(16_384).fill(0.5)', program)).toBe('50\n')
+  const [early, late] = (await inSmallHeap('Array(16_384).fill(0.5)', program)).split('\n').map(Number)
+  // A first load that meets a heap full of garbage replaces an object. Once all are loaded, none may be unloaded.
+  expect([early >= 50 && early <= 100, late]).toEqual([true, early])
 })
 
 it('Slow writes that wait for one key let the event loop run', async () => {
