@@ -69,7 +69,7 @@ describe('The installed package', () => {
       await cluster.close()
       try { new Cluster({ port: -1 }) } catch ({ stack }) { console.log(stack) }`)
     const printed = await output(project.folder, process.execPath, '--enable-source-maps', 'thread.mjs')
-    expect(printed).toMatch(/^running\n.*rollcall.src.cluster.cluster\.ts:\d+/s)
+    expect(printed).toMatch(/^running\n.*rollcall.src.api.cluster\.ts:\d+/s)
   }, LIMIT_MS)
 
   it('searches on workers, with a program that imports it', async () => {

@@ -31,7 +31,7 @@ it.each([false, true])('every position of a bundle keeps its file and line, with
 it('a stack names the line of the source that made the call', async () => {
   const mistake = `import { Cluster } from 'rollcall'
     try { new Cluster({ port: -1 }) } catch ({ stack }) { console.log(stack) }`
-  const [, line] = /src.cluster.cluster\.ts:(\d+)/.exec(await evaluate(mistake, '--enable-source-maps'))
+  const [, line] = /src.api.cluster\.ts:(\d+)/.exec(await evaluate(mistake, '--enable-source-maps'))
   expect(read('src/api/cluster.ts').split('\n')[line - 1]).toContain('resolveOptions')
 })
 

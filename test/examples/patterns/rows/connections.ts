@@ -138,7 +138,7 @@ export const feeds: Pattern = {
   mistakes: {
     'ignores a close': { edit: [".on('close', fail)", ''], steps: add(30_000, 'm3'), finds: /no working connection/ },
     'waits for a close from a lost server': {
-      edit: ['setTimeout(fail,', 'setTimeout(() => {},'],
+      edit: ["fail('the feed is silent')", '{}'],
       steps: add(35_000, 'm3'),
       finds: /no working connection|a call for ETH gives \d/,
     },
