@@ -89,6 +89,12 @@ export class Claims {
     return confirmed
   }
 
+  /** Whether some host has yet to answer a claim that waits. Its answer also brings its latest holdings. */
+  get awaitsAnswer(): boolean {
+    const { answeredByAll } = this
+    return this.waiting.values().some((id) => this.#sinceOf(id) > answeredByAll)
+  }
+
   /** Whether a claim that had begun by that serial still waits. */
   waitsSince(serial: number): boolean {
     return this.waiting.values().some((id) => this.#sinceOf(id) <= serial)

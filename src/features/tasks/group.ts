@@ -213,7 +213,8 @@ export class Group implements Directory {
     // Each start wakes the group again, so the rest follows.
     for (const id of this.#claims.takeConfirmed(answeredByAll, TASKS_PER_SLICE))
       this.#runner.start(id, this.#planner.keysOf(id), this.settings as Settings)
-    this.#sendDue(answeredByAll, hasTime)
+    // Peers would take it for a member without keys, and claim its share.
+    if (!this.#planner.isPreparing) this.#sendDue(answeredByAll, hasTime)
     this.#warnings.update()
     this.#flush(false)
   }

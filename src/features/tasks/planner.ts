@@ -17,7 +17,10 @@ import { ShareKeeper } from './share-keeper.ts'
 import type { Declaration, Offer, Statement } from './statement.ts'
 import type { TaskKey } from './types.ts'
 
-/** After a change each host declares, which mostly confirms the assignment. So those wait 1 ms for so many keys. */
+/**
+ * After a change each host declares, which mostly confirms the assignment. So those wait 1 ms for so many keys, and for
+ * the answers to this member's claims.
+ */
 const KEYS_PER_REST_MS = 500
 
 export interface PlannerParts {
@@ -84,6 +87,11 @@ export class Planner {
   /** Whether this member is a host, and follows an assignment. */
   get isAssigned(): boolean {
     return this.hasKeys && this.#assignment !== undefined
+  }
+
+  /** From the first `set()` until its list can be offered. */
+  get isPreparing(): boolean {
+    return this.hasKeys && this.#own === undefined
   }
 
   /** How many of its keys wait because there is no assignment. */
@@ -196,7 +204,8 @@ export class Planner {
     const input = [isPrevious, ...fields].join('\n')
     // Its own holdings count too, or its assignment could differ from that of its peers for good.
     const versions = isPrevious ? '' : hosts.map(({ holdings }) => holdings.version).join()
-    if (input === this.#input && (versions === this.#versions || this.#rest.isSet)) return undefined
+    const mayWait = (): boolean => this.#rest.isSet || this.#parts.claims.awaitsAnswer
+    if (input === this.#input && (versions === this.#versions || mayWait())) return undefined
     this.#input = input
     this.#versions = versions
     return this.#follow(isPrevious ? previousAssignment(hosts) : this.#assign(hosts))

@@ -11,6 +11,8 @@ import type { Runner } from './runner.ts'
 
 /** For so long and up to half more, a free key is left to the host that should get it. */
 const FREE_MS = 2000
+/** Of more free keys than this, each host claims only a part at a time. */
+const STEP_IN_KEYS = 64
 
 export interface ShareKeeperParts {
   readonly surroundings: Pick<Surroundings, 'now' | 'timer' | 'randomness'>
@@ -95,12 +97,17 @@ export class ShareKeeper {
     this.#alarm.set(Math.max(0, since + waitMs - surroundings.now()), () => this.#stepIn())
   }
 
+  /** A host that has yet to answer may only be slow. If all claimed all its keys, they would slow each other further. */
   #stepIn(): void {
-    const { surroundings, wake } = this.#parts
-    const dueSince = surroundings.now() - FREE_MS
-    const due = [...this.#free].flatMap(([id, since]) => (since <= dueSince ? id : []))
-    for (const id of due) this.#free.delete(id)
-    this.change(() => true, due)
+    const { surroundings, claims, peers, wake } = this.#parts
+    const now = surroundings.now()
+    const due = [...this.#free].flatMap(([id, since]) => (since <= now - FREE_MS ? id : []))
+    const parts = Math.min(peers.size + 1, Math.ceil(due.length / STEP_IN_KEYS))
+    const part = Math.floor(parts * fraction(surroundings.randomness('tasks')))
+    const taken = claims.awaitsAnswer ? [] : due.filter((_, index) => index % parts === part)
+    for (const id of due) this.#free.set(id, now)
+    for (const id of taken) this.#free.delete(id)
+    if (taken.length > 0) this.change(() => true, taken)
     this.#watchFree()
     wake()
   }

@@ -133,6 +133,31 @@ it('Names with one key each are spread, although hosts start and reload one by o
   expect(loadsNow()).toEqual(loads)
 })
 
+it('The free keys of hosts that are only slow are not claimed by all others', async () => {
+  await using hosts = hostsOf({ members: 6, keys: () => urls(600), warm: true, options: () => ({ thread: true }) })
+  const { sim } = hosts
+  await sim.run(2000)
+  for (const host of [A, B]) sim.blockService(host, 9000)
+  sim.leave(C)
+  await sim.run(8000)
+  expect(NAMES.slice(3, 6).map((host) => hosts.stats(host).waiting)).toEqual([20, 20, 20])
+  await sim.run(2000)
+  expect([hosts.loads(), startsSince(hosts, 2000).length]).toEqual([Array(5).fill(120), 100])
+})
+
+it('Many keys that their host cannot start are claimed in parts, and all run in the end', async () => {
+  const keys = urls(2400)
+  await using hosts = hostsOf({ members: 4, keys: () => [], warm: true })
+  const { sim } = hosts
+  await sim.run(3000)
+  sim.cut([A], [C, NAMES[3]], { both: true })
+  sim.cut([B], [NAMES[3]], { both: true })
+  await sim.run(90_000)
+  for (const host of sim.running) hosts.set(host, keys)
+  await sim.run(20_000)
+  expect(new Set(sim.running.flatMap(hosts.runningOn)).size).toBe(keys.length)
+})
+
 it('A host that was blocked through many changes names the right owners', async () => {
   await using hosts = hostsOf({ members: 4, warm: true, options: () => ({ thread: true }) })
   const { sim } = hosts

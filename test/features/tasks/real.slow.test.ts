@@ -1,4 +1,5 @@
 /** What only a real clock and a real heap show. */
+import { setImmediate as turn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
@@ -48,4 +49,21 @@ it('Calls that wait for a host count against the memory of open requests', async
   const call = () => tasks.call('k', Buffer.alloc(1e6), { timeoutMs: 100 }).catch(({ code }) => code)
   const codes = await Promise.all(Array.from({ length: 100 }, call))
   expect(new Set(codes)).toEqual(new Set(['ROLLCALL_TIMEOUT', 'ROLLCALL_OVERFLOW']))
+})
+
+it('A host whose first list takes several slices has its share in the first assignment', async () => {
+  const local = { host: '127.0.0.1', port: 0, suspicionFactor: 20 }
+  await using one = new Cluster({ ...local, name: 'one' })
+  await one.start()
+  await using other = new Cluster({ ...local, name: 'other', seeds: [one.self.address] })
+  await other.start()
+  await one.waitFor(2)
+  const keys = urls(60_000)
+  const tasks = createTasks(one, 'poll', idle)
+  tasks.set(keys)
+  // This finishes its own list at once.
+  tasks.ownerOf(keys[0])
+  createTasks(other, 'poll', idle).set(keys)
+  while (tasks.ownerOf(keys[0]) === undefined) await turn()
+  expect(new Set(keys.slice(0, 100).map((key) => tasks.ownerOf(key).name))).toEqual(new Set(['one', 'other']))
 })
