@@ -9,7 +9,7 @@ import type { PeerEvent } from '../../../protocol/outbox.ts'
 import type { Task } from '../../../protocol/schedule.ts'
 import { BoundedMap } from '../../../protocol/tools/bounded-map.ts'
 import { Deadlines } from '../../../protocol/tools/deadlines.ts'
-import { type Address, type Claim, hasFeature, type Instance, type Instant, later } from '../../../protocol/types.ts'
+import { type Claim, type Instance, type Instant, later } from '../../../protocol/types.ts'
 import type { Routes } from '../../shared/routes/routes.ts'
 import { Stall } from '../../shared/routes/stall.ts'
 import { STREAMS } from '../../shared/streams/layer.ts'
@@ -26,6 +26,7 @@ import type { Delivery, Role, StatementEvent, TasksCommand, TasksEvent } from '.
 import { Strangers } from './strangers.ts'
 import { Reception, Transfer } from './transfer.ts'
 
+/** Members of 0.20 leave out a peer that lacks it. */
 const TASKS_BIT = 0x1000
 
 /** The first timeout, which then doubles. */
@@ -52,7 +53,7 @@ export const TASKS: LayerDefinition = {
   create: (context, now) => new TasksLayer(context, now),
 }
 
-/** A peer with the feature, from its `join` to its `leave`. */
+/** A peer, from its `join` to its `leave`. */
 interface Listing {
   readonly number: number
   /** From its latest event. The member table may already show a successor. */
@@ -204,7 +205,7 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
 
   #list(claim: Claim, now: Instant): void {
     const peer = claim.name
-    if (!hasFeature(claim, TASKS_BIT) || this.#byPeer.has(peer)) return
+    if (this.#byPeer.has(peer)) return
     const number = ++this.#listings
     const listing: Listing = { number, claim, transfers: new Map(), receptions: new Map(), unread: new Map() }
     this.#byNumber.set(number, listing)
@@ -264,15 +265,7 @@ class TasksLayer implements Layer<TasksCommand, TasksMessage>, Task {
     const peer = this.#claimOf(transfer)
     const header = { kind: 'tasks-part', targetInstance: peer.instance, name, serial, sentAt: Math.floor(now) } as const
     for (const part of transfer.take(Math.min(WINDOW, window)))
-      this.#context.writer.bare(this.#nextHop(peer, transfer.retries), { ...header, ...part })
-  }
-
-  /** A relay without the feature would drop these datagrams, so the other peers take turns in its place. */
-  #nextHop(peer: Claim, retries: number): Address {
-    const relay = this.#routes.relayOf(peer.name)
-    if (relay === undefined || this.#byPeer.has(relay)) return this.#routes.nextHop(peer)
-    const others = [...this.#byPeer.values()].filter(({ claim }) => claim !== peer)
-    return (others[retries % others.length]?.claim ?? peer).address
+      this.#context.writer.bare(this.#routes.nextHop(peer), { ...header, ...part })
   }
 
   #onPart(part: TasksPart, peer: Claim): void {
