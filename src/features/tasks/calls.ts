@@ -9,13 +9,13 @@ import { Pending } from '../../cluster/client/pending.ts'
 import { type CallContext, type CallOptions, type Method, RollcallError } from '../../index.ts'
 import { isBytes } from '../../input/realm.ts'
 import type { TasksClient, TasksContext } from './transport/client.ts'
+import { POLL_TIMEOUT_MS } from '../messaging/direct/awaited-replies.ts'
+import { CALL_TIMEOUT_MS } from '../messaging/direct/requests.ts'
 import { decodeCallPayload, encodeCallPayload } from '../shared/payload/values.ts'
 import { closedError } from './arguments.ts'
 import { idOf } from './keys.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** As for a method. A call that asks for as much may be a long poll, which no leave awaits. */
-const TIMEOUT_MS = 10_000
 const FIRST_PAUSE_MS = 5
 const LONGEST_PAUSE_MS = 250
 
@@ -68,9 +68,9 @@ class Call implements Entry {
     this.name = name
     this.request = request
     this.signal = signal
-    this.timeoutMs = timeoutMs ?? TIMEOUT_MS
+    this.timeoutMs = timeoutMs ?? CALL_TIMEOUT_MS
     this.until = surroundings.now() + this.timeoutMs
-    this.awaited = (timeoutMs ?? 0) < TIMEOUT_MS ? drain.ticketOfCall() : undefined
+    this.awaited = (timeoutMs ?? 0) < POLL_TIMEOUT_MS ? drain.ticketOfCall() : undefined
   }
 
   /** A leave does not wait for a host that may never come. */
