@@ -39,7 +39,7 @@ export const merge: Command = command(
     const results = readAll(files).toSorted((one, other) => one.seeds[0] - other.seeds[0])
     const [first] = results
     if (first === undefined)
-      throw new UsageError('needs the files with the output of swarm --json, such as shard-*.json')
+      throw new UsageError('Give the files with the output of swarm --json, such as shard-*.json.')
     checkShards(results)
     if (results.some(({ version }) => version !== first.version)) {
       print(console.errors, [
