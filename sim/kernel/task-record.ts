@@ -4,7 +4,7 @@ import type { AbortKind } from '../../src/runtime/task-activity.ts'
 /** Of runs, and of the times in which a key was set. */
 const MAX_KEPT = 250_000
 /** A run that is interrupted sooner may not have reached the line that throws. */
-const PROVING_MS = 1000
+export const PROVING_MS = 1000
 
 /** One `Cluster` of a process. */
 export interface TaskMember {
@@ -96,10 +96,11 @@ export function furthest(one: TaskProgress, other: TaskProgress): TaskProgress {
   return one === 'worked' || other === 'none' ? one : other
 }
 
-function progressOf({ fromMs, abort, error }: TaskRun, nowMs: number): TaskProgress {
+function progressOf({ fromMs, abort, error, end }: TaskRun, nowMs: number): TaskProgress {
   const ranMs = (abort?.atMs ?? nowMs) - fromMs
   // A task may return, or drop its key, as soon as its work is done.
-  const isDone = abort?.kind === 'failed' || (abort?.kind === 'dropped' && ranMs > 0)
+  const isDone =
+    abort?.kind === 'failed' || (abort?.kind === 'dropped' && (ranMs > 0 || (end !== undefined && error === undefined)))
   return error?.isBeforeAbort !== true && (isDone || ranMs >= PROVING_MS) ? 'worked' : 'begun'
 }
 

@@ -1,6 +1,6 @@
 /** What a scenario's run does about tasks: it waits for their keys at its end, and tells whether they were tested. */
 import { restartDueMs } from '../checks/tasks/progress.ts'
-import { furthest, type KeyState, type TaskGroup } from '../kernel/task-record.ts'
+import { furthest, type KeyState, PROVING_MS, type TaskGroup } from '../kernel/task-record.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { TestedTasks } from './tested.ts'
 
@@ -24,7 +24,10 @@ export function testedTasks<S, M>({
 }: Simulation<S, M>): Readonly<Record<string, TestedTasks>> | undefined {
   const byName = new Map<string, TestedTasks>()
   for (const group of record.tasks.groups.values().filter(({ hadKeys }) => hadKeys)) {
-    const own = { progress: group.progressAt(now), error: group.lastError }
+    const isLasting = group.keys
+      .values()
+      .some(({ demand }) => demand !== undefined && now - demand.fromMs >= PROVING_MS)
+    const own = { progress: group.progressAt(now), error: group.lastError, isTransient: !isLasting }
     byName.set(group.name, combinedTasks(byName.get(group.name) ?? own, own))
   }
   return byName.size === 0 ? undefined : Object.fromEntries(byName)
@@ -33,5 +36,5 @@ export function testedTasks<S, M>({
 /** The result does not depend on the order of the two. */
 export function combinedTasks(one: TestedTasks, other: TestedTasks): TestedTasks {
   const [error] = [one, other].flatMap((each) => each.error ?? []).toSorted()
-  return { progress: furthest(one.progress, other.progress), error }
+  return { progress: furthest(one.progress, other.progress), error, isTransient: one.isTransient && other.isTransient }
 }

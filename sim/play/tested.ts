@@ -30,6 +30,8 @@ export interface TestedTasks {
   readonly progress: TaskProgress
   /** The last that a task of one run threw before its abort. */
   readonly error?: string | undefined
+  /** In no run were its keys set throughout the last second. So faults may have covered its whole life. */
+  readonly isTransient?: boolean | undefined
 }
 
 export interface CallCounts {

@@ -154,9 +154,12 @@ export const RULES: Readonly<Record<RuleName, Rule> & Record<RunRule, { readonly
 }
 
 /** The first few by name. */
+/** A service may name its tasks after each session. Such a name counts only if no task has worked. */
 function tasksWith(tasks: Tested['tasks'], test: (one: TestedTasks) => boolean): readonly [string, TestedTasks][] {
-  return Object.entries(tasks ?? {})
-    .filter(([, one]) => test(one))
+  const all = Object.entries(tasks ?? {})
+  const hasWorked = all.some(([, { progress }]) => progress === 'worked')
+  return all
+    .filter(([, one]) => test(one) && !(hasWorked && one.isTransient))
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
     .slice(0, MAX_NAMED_TASKS)
 }

@@ -150,6 +150,42 @@ describe('A search', () => {
     expect((await search(service)).runs).toBe(4)
   })
 
+  it('passes if good jobs take no time, beside one that throws', async () => {
+    const service = ({ cluster }) => {
+      const bad = `${cluster.self.name} bad`
+      const tasks = createTasks(cluster, 'jobs', (key, context) => {
+        if (key === bad) throw new TypeError('poison')
+        tasks.set([bad])
+        return idle(key, context)
+      })
+      tasks.set([`${cluster.self.name} good`, bad])
+    }
+    expect((await search(service)).runs).toBe(4)
+  })
+
+  describe('with a name for each session', () => {
+    const sessions = (options) => ({
+      faults: ['crash', 'partition', 'pause'],
+      calls: ['open'],
+      call: (open) => open(),
+      service:
+        ({ cluster }) =>
+        () => {
+          const tasks = createTasks(cluster, crypto.randomUUID(), idle, options)
+          tasks.set(KEYS)
+          setTimeout(() => void tasks.close(), 2000).unref()
+        },
+    })
+
+    it('passes although a fault covers some sessions', async () => {
+      expect((await search(undefined, sessions({}))).runs).toBe(4)
+    })
+
+    it('does not pass if no session has a task', async () => {
+      await expect(search(undefined, sessions({ minHosts: 50 }))).rejects.toMatchObject(refusal(/none began/))
+    })
+  })
+
   it('judges all runs together, in any order', () => {
     const [none, threw, worked] = [{ progress: 'none' }, { progress: 'begun', error: 'x' }, { progress: 'worked' }].map(
       (relay) => ({ ...NOTHING_EXERCISED, tasks: { relay } }),
