@@ -39,6 +39,9 @@ export interface Screen {
 /** Lines below the table. */
 const MOST_HAPPENED = 8
 
+/** A longer name would push the other columns off the screen. */
+const NAME_CELLS = 24
+
 /** What matters most comes first: columns that do not fit are left out. */
 const HEAD = ['name', 'state', 'returned', 'round trip', 'up', 'address']
 
@@ -56,14 +59,14 @@ function byTrouble(one: Watched, other: Watched): number {
 export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width: number, height: number): readonly string[] {
   const living = members.filter(({ isGone }) => !isGone)
   const suspects = living.filter(({ trouble }) => trouble !== undefined).length
-  const latest = happened.slice(-Math.min(MOST_HAPPENED, Math.max(1, Math.floor(height / 3))))
+  const latest = happened.slice(-Math.min(MOST_HAPPENED, Math.max(1, Math.floor(height / 3)))).map((event) => ({ ...event, name: cut(event.name, NAME_CELLS) }))
   const room = Math.max(1, height - 5 - latest.length)
   const sorted = members.toSorted(byTrouble)
   const shown = sorted.slice(0, sorted.length > room ? room - 1 : room)
   const ago = (atMs: number): string => `${duration(1000 * Math.round((nowMs - atMs) / 1000))} ago`
   const calm = ({ leaving, busy, indirect, removal }: Pick<Watched, 'leaving' | 'busy' | 'indirect' | 'removal'>): string => `${leaving ? `leaving${busy ? ', busy' : ''}` : busy ? 'busy' : 'alive'}${indirect ? ', indirect' : ''}${removal === undefined ? '' : ` (${removal.what}, ${ago(removal.atMs)})`}`
   const rows = fitting([HEAD, ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, removal, leaving, busy, indirect, isGone }) => [
-    cut(escaped(name), 24), trouble === undefined ? calm({ leaving, busy, indirect, removal }) : `${leaving && !isGone ? 'leaving, ' : ''}${trouble.what}, ${ago(trouble.atMs)}`,
+    cut(escaped(name), NAME_CELLS), trouble === undefined ? calm({ leaving, busy, indirect, removal }) : `${leaving && !isGone ? 'leaving, ' : ''}${trouble.what}, ${ago(trouble.atMs)}`,
     returns === 0 ? '' : `${returns}×`, roundTripMs === undefined ? '' : duration(roundTripMs), isGone ? '' : duration(Math.max(0, nowMs - startedAtMs)), address,
   ])], width)
   const events = new EventColumns(latest)

@@ -39,17 +39,20 @@ const FIRM = / (?=(?:ms|s|min|h|%)(?!\w))/g
 
 /** Breaks each line of a text that is longer than `width`. What follows is indented by `hang` more than the line itself. */
 export function wrapped(text: string, width: number, hang = 0): readonly string[] {
-  return text.replaceAll(FIRM, '\u00a0').split('\n').flatMap((line) => broken(line, width, hang)).map((line) => line.replaceAll('\u00a0', ' '))
+  return text.replaceAll(FIRM, '\u00a0').split('\n').flatMap((line) => broken(line, width, line.search(/\S|$/) + hang)).map((line) => line.replaceAll('\u00a0', ' '))
 }
 
-function broken(line: string, width: number, hang: number): readonly string[] {
+function broken(line: string, width: number, margin: number): readonly string[] {
   const fits = fittingStart(line, width).length
   if (fits === line.length) return [line]
   const indent = line.search(/\S|$/)
   const blank = line.lastIndexOf(' ', fits)
   const end = blank > indent ? blank : fits
-  const margin = ' '.repeat(Math.min(indent + hang, width / 2))
-  return [line.slice(0, end).trimEnd(), ...broken(margin + line.slice(end).trimStart(), width, 0)]
+  const rest = line.slice(end).trimStart()
+  // A long name takes from the margin, so that it can still be copied or searched for.
+  const spare = width - cellsOf(rest.split(' ', 1)[0] as string)
+  const blanks = ' '.repeat(Math.min(margin, width / 2, spare < 0 ? Infinity : spare))
+  return [line.slice(0, end).trimEnd(), ...broken(blanks + rest, width, margin)]
 }
 
 /** A table whose first column, or the first `left`, are aligned left, and the others right. All rows have the same width. */

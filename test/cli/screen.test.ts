@@ -70,6 +70,12 @@ describe('The live table', () => {
   })
 })
 
+it('One long name leaves room for the details of all events', () => {
+  const happened = ['api-3', 'x'.repeat(63)].map((name) => ({ atMs: NOW, what: 'leave (failed)', name, details: 'killed or firewalled' }))
+  const lines = screenLines({ ...screen([]), happened }, 80, 24)
+  expect(lines.filter((line) => line.endsWith('killed or firewalled'))).toHaveLength(2)
+})
+
 describe('Wide characters', () => {
   it.each([['東京-1', 6], ['서울', 4], ['ＡｱA', 4], ['e\u0301×…', 3], ['🚀', 2], ['👩‍👩‍👧', 2], ['🇯🇵', 2], ['❤️', 2]])('%s fill %i cells', (text, cells) => {
     expect(cellsOf(text)).toBe(cells)

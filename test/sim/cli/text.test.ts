@@ -9,6 +9,10 @@ describe('Text for terminals', () => {
     expect(wrapped('one two\n\nthree', 5)).toEqual(['one', 'two', '', 'three'])
   })
 
+  it('gives up some of the margin for a word that would be cut', () => {
+    expect(wrapped('one long-name two', 10, 4)).toEqual(['one', ' long-name', '    two'])
+  })
+
   it('keeps a number on one line with its unit', () => {
     expect(wrapped('lasts for 10 min in all', 12)).toEqual(['lasts for', '10 min in', 'all'])
   })
