@@ -16,7 +16,7 @@ import { KEY_BYTES } from './limits.ts'
 /** A key as people write it: 32 bytes, the same as base64 or hex text, or the contents of a key file. */
 export type KeyInput = Uint8Array | string
 
-const GENERATE = 'generate a key with "openssl rand -base64 32"'
+const GENERATE = 'for a new key, run "openssl rand -base64 32"'
 
 /** The key, or what is wrong with it. A problem never quotes the value, which may be all but one character of a secret. */
 export function readKey(written: unknown): RingKey | { readonly problem: string } {

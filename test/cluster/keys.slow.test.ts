@@ -60,8 +60,8 @@ describe('cluster.keys', () => {
   })
 
   it.each<[string, (keys: Cluster['keys']) => void, string]>([
-    ['a malformed key is added', (keys) => keys.add('secret text'), 'a key must be 32 random bytes, or those as base64 or hex text; got a text of 11 characters (generate a key with "openssl rand -base64 32"; if it is a path, pass the contents of the file)'],
-    ['a malformed key is used', (keys) => keys.use(new Uint8Array(31)), 'a key must be 32 random bytes, or those as base64 or hex text; got 31 bytes (generate a key with "openssl rand -base64 32")'],
+    ['a malformed key is added', (keys) => keys.add('secret text'), 'a key must be 32 random bytes, or those as base64 or hex text; got a text of 11 characters (for a new key, run "openssl rand -base64 32"; if it is a path, pass the contents of the file)'],
+    ['a malformed key is used', (keys) => keys.use(new Uint8Array(31)), 'a key must be 32 random bytes, or those as base64 or hex text; got 31 bytes (for a new key, run "openssl rand -base64 32")'],
     ['a malformed key is removed', (keys) => keys.remove(7 as unknown as string), 'a key must be 32 random bytes, or those as base64 or hex text; got number'],
     ['a fifth key is added', (keys) => [3, 4, 5].forEach((byte) => keys.add(new Uint8Array(32).fill(byte))), 'there are 4 keys already: remove one that is not used any more'],
     ['a key is used that is not held', (keys) => keys.use(k3), `the key ${printOf(k3)} is unknown: add it first`],

@@ -195,7 +195,7 @@ describe('Keys in the options', () => {
 
   it.each<[string, unknown, string]>([
     ['one that is too short', [text, secret.subarray(1)], 'keys[1] must be 32 random bytes, or those as base64 or hex text; got 31 bytes'],
-    ['two that are', ['x', 7], 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 1 characters (generate a key with "openssl rand -base64 32"; if it is a path, pass the contents of the file)\n  keys[1] must be'],
+    ['two that are', ['x', 7], 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 1 characters (for a new key, run "openssl rand -base64 32"; if it is a path, pass the contents of the file)\n  keys[1] must be'],
     ['the same one twice', [secret, other, text], `keys[2] is the key ${new RingKey(secret).fingerprint}, which is listed twice`],
     ['more than four', [text, text, text, text, text], 'keys must hold at most 4 keys; got 5'],
     ['null', null, 'keys must be a key or an array of keys; got object'],

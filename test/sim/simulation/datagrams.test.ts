@@ -48,7 +48,7 @@ describe('A codec of datagrams', () => {
   it.each<readonly [unknown, string]>([
     [{ key: KEY }, 'key is not an option'],
     [{ keys: { key: KEY } }, 'keys must be an array of at most 4 keys; got object'],
-    [{ keys: ['AAAA'] }, 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 4 characters (generate a key with "openssl rand -base64 32"; if it is a path, pass the contents of the file)'],
+    [{ keys: ['AAAA'] }, 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 4 characters (for a new key, run "openssl rand -base64 32"; if it is a path, pass the contents of the file)'],
     [{ cluster: 7 }, 'cluster must be a string; got 7'],
   ])('refuses options that are %j, and prints no key', (options, message) => {
     expect(() => new DatagramCodec(options as DatagramOptions)).toThrow(expect.objectContaining({ code: 'SIMULATION_OPTIONS', message: expect.stringContaining(message) as unknown }))
