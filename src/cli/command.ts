@@ -87,7 +87,7 @@ export function command<const T extends Table>(
     ...about,
     async run(words, console) {
       const operands = about.operands === undefined ? [] : operandsOf(about.table, words)
-      return run(parse(about.table, words, about.operands !== undefined), console, operands)
+      return run(parse(about.table, words, about.operands?.form), console, operands)
     },
   }
 }
@@ -122,16 +122,16 @@ function operandsOf(table: Table, words: readonly string[]): readonly string[] {
   return tokensOf(table, words).tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []))
 }
 
-/** Reads the words behind a command. Throws a {@link UsageError} for the first that is wrong. */
-export function parse<const T extends Table>(table: T, words: readonly string[], hasOperands = false): Values<T> {
+/** Reads the words behind a command. Throws a {@link UsageError} for the first that is wrong. `operands` is their form, if it takes any. */
+export function parse<const T extends Table>(table: T, words: readonly string[], operands?: string): Values<T> {
   const rows = Object.entries<Argument>(table)
   const { tokens, values } = tokensOf(table, words)
-  const stray = tokens.find((token) => (token.kind === 'option' ? !Object.hasOwn(table, token.name) : !hasOperands || token.kind !== 'positional'))
+  const stray = tokens.find((token) => (token.kind === 'option' ? !Object.hasOwn(table, token.name) : operands === undefined || token.kind !== 'positional'))
   if (stray?.kind === 'positional') {
     const [meant] = rows.find(([, { extension }]) => extension !== undefined && stray.value.endsWith(extension)) ?? []
     if (meant !== undefined) throw new UsageError(`${stray.value}: is not recognized; did you mean --${meant} ${stray.value}?`)
   }
-  if (stray !== undefined) throw notKnown(words[stray.index] ?? '', rows.map(([name]) => `--${name}`))
+  if (stray !== undefined) throw notKnown(words[stray.index] ?? '', rows.map(([name]) => `--${name}`), operands)
   return Object.fromEntries(rows.map(([name, argument]) => [name, valueOf(name, argument, [values[name] ?? []].flat())])) as Values<T>
 }
 
@@ -150,10 +150,11 @@ function valueOf(name: string, { form, example, repeats, verbatim, read = String
 }
 
 /** For a word that is none of those there are: with the one that was probably meant, or all. */
-export function notKnown(word: string, known: readonly string[]): UsageError {
+export function notKnown(word: string, known: readonly string[], operands?: string): UsageError {
   const typed = word.replace(/=[^]*/, '')
   const near = nearest(typed, known)
-  return new UsageError(`${word}: is not recognized; ${near === undefined ? `use one of ${known.join(', ')}` : `did you mean ${near}?`}`)
+  const plain = operands === undefined ? '' : `give ${operands} without a flag, or `
+  return new UsageError(`${word}: is not recognized; ${near === undefined ? `${plain}use one of ${known.join(', ')}` : `did you mean ${near}?`}`)
 }
 
 /** The data that a text stands for: `5%` is 0.05, `20ms` is 20, `1..5` is both ends; anything else is JSON, or a word. */

@@ -50,6 +50,12 @@ async function rollcall(...words) {
   return { status, output: run.output, errors: run.errors }
 }
 
+it.each(['members', 'why', 'watch', 'history', 'check'])('%s says that a seed needs no flag', async (command) => {
+  const { status, errors } = await rollcall(command, '--seed', '127.0.0.1:7001')
+  expect(status).toBe('usage')
+  expect(errors.replaceAll(/\s+/g, ' ')).toContain('<host>[:<port>] ... without a flag')
+})
+
 describe('why', () => {
   async function asking(...names) {
     const { members, seed } = await started(...names)
