@@ -39,6 +39,9 @@ const EXPECTED: readonly (readonly [fault: string, subject: string, text: RegExp
   ['a blocked port', addressOf('blocked'), /^Nothing from \S+ has arrived/],
 ]
 
+/** Joins the lines that the command has wrapped. The items of a list keep their own. */
+const unwrapped = (text: string): string => text.replaceAll(/\n +(?! |\d\. )/g, ' ')
+
 class Stage {
   readonly spaces = new Namespaces(0)
   readonly #processes = new Map<string, ChildProcess>()
@@ -110,7 +113,7 @@ async function playWhy(stage: Stage): Promise<void> {
 
   const answers = await Promise.all(EXPECTED.map(([, subject]) => stage.rollcall('why', subject)))
   for (const [index, [fault]] of EXPECTED.entries()) console.log(`--- ${fault}\n${answers[index]}`)
-  for (const [index, [fault, , text]] of EXPECTED.entries()) assert.match(answers[index]!, text, fault)
+  for (const [index, [fault, , text]] of EXPECTED.entries()) assert.match(unwrapped(answers[index]!), text, fault)
   console.log(`All ${EXPECTED.length} faults were told apart.`)
 }
 
