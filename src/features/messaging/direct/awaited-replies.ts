@@ -7,6 +7,7 @@
  */
 import type { Task } from '../../../protocol/schedule.ts'
 import { type Instant, later } from '../../../protocol/types.ts'
+import { POLL_TIMEOUT_MS } from '../../shared/call-timeouts.ts'
 
 /** The longest pause between two signs of progress: the default timeout of a request. */
 const MOST_PATIENCE_MS = 1000
@@ -14,9 +15,6 @@ const MOST_PATIENCE_MS = 1000
 /** What may be a long poll is awaited for so many times the latency of a reply, and at least for a busy loop iteration. */
 const LATENCIES = 4
 const LEAST_PATIENCE_MS = 25
-
-/** The least timeout of what may be a long poll. */
-export const POLL_TIMEOUT_MS = 10_000
 
 /** An open request before the leave: one of the last two, or the last with a short timeout. */
 interface Latest {
