@@ -62,12 +62,12 @@ export const STALL_WITH_LOSS: Excuse = {
 export const FIRST_LIST: Excuse = {
   guarantee: 'A peer joins only after it has answered',
   limit: 'That can happen if the peer leaves during the join, and a packet is late or either member stalls.',
-  applies({ world, observer: newcomer, peer: seed, reason, listedAt }) {
+  applies({ world, observer: newcomer, peer: seed, listedAt }) {
     const lastSent = (kind: string): number => seed.sentAt.get(`${kind} ${newcomer.host}`) ?? -Infinity
     const listSentAt = lastSent('page')
     // The join is over once the seed lists the newcomer.
     const leftDuringJoin = listSentAt >= newcomer.startedAt && listedAt(seed, newcomer) === undefined
-    if (reason !== 'failed' || !leftDuringJoin) return false
+    if (!leftDuringJoin) return false
 
     // A newcomer introduces itself when it lists the seed. The seed acks that, and the newcomer acks in turn.
     const introducedAt = listedAt(newcomer, seed)!

@@ -186,6 +186,24 @@ describe('The limit of the first list', () => {
     },
   )
 
+  it.each([
+    ['drain', 'failed'],
+    ['rollout', 'replaced'],
+  ] as const)(
+    'excuses a stalled seed that gives its list during a %s, and is reported as %s',
+    async (operation, reason) => {
+      const lines: string[] = []
+      const plan: Injection[] = [
+        { packet: 1, fault: 'move-to' },
+        { packet: 2, fault: 'stall-from' },
+      ]
+      const draining = { setUp: 'lan', operation, size: 2, seed: 54_873_695 } as const
+      const { violations } = await play(withBug({ operation }), draining, plan, { print: (line) => lines.push(line) })
+      expect(lines).toContainEqual(expect.stringContaining(`(${reason})`))
+      expect(violations).toEqual([])
+    },
+  )
+
   it('does not excuse a loss before the list was sent', async () => {
     // The loss adds a nack and a second hello.
     expect(await isExcused({ packet: HELLO, fault: 'drop' }, { ...leave, packet: LIST + 2 })).toBe(false)

@@ -16,7 +16,7 @@ export interface Process {
   /** Whether its predecessor on this host had another address. */
   readonly hasMoved: boolean
   readonly stalls: { readonly from: number; readonly until: number }[]
-  /** When it last sent a kind of packet to a host, in the operation and before any `leave()`. Key: `ack m1`. */
+  /** When it last sent a kind of packet to a host, in the operation and before announcing a leave. Key: `ack m1`. */
   readonly sentAt: Map<string, number>
   revision: number
   /** How many of its method's handlers are running. */
@@ -177,7 +177,9 @@ export class World extends EventEmitter<{ process: [Process]; gain: [Process, to
     if (this.#duplicating !== undefined) this.sim.link(this.#duplicating.from, this.#duplicating.to, {})
     this.#duplicating = undefined
     const sender = this.processOn(from)
-    if (isRunning(sender)) sender.sentAt.set(`${kind} ${to}`, this.now)
+    const { leaving, state } = sender.cluster.self
+    const isDraining = leaving === true && state !== 'left'
+    if (isRunning(sender) || isDraining) sender.sentAt.set(`${kind} ${to}`, this.now)
   }
 
   /** The run is not calm before then. */
