@@ -42,7 +42,8 @@ async function runPage(page: string): Promise<readonly unknown[]> {
       await expectTwoTerminals(markdown, join(project, 'member.mjs'))
     } else if (language === 'sh') {
       // `npm test` is what runs this. The demo has its own CI step, and install.release.test.ts installs from git.
-      const lines = text.replace(' && npm run demo', '').split('\n').filter((line) => !/npm test|git\+file:/.test(line))
+      // outbox.release.test.ts runs the two searches of check.mjs, of which one is long and one must fail.
+      const lines = text.replace(' && npm run demo', '').split('\n').filter((line) => !/npm test|git\+file:|node check\.mjs/.test(line))
       const isInClone = (line: string): boolean => /^npm (?:ci|pack)\b/.test(line)
       for (const line of lines.filter(isInClone)) await output(clone, 'bash', '-c', line)
       const own = onFreePorts(lines.filter((line) => !isInClone(line)).join('\n')).replaceAll(/sleep (\d+)/g, (_, seconds) => `sleep ${PATIENCE * Number(seconds)}`)
