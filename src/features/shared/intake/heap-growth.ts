@@ -30,9 +30,14 @@ export class HeapGrowth {
     return this.#totalBytes - this.#baseBytes
   }
 
-  /** Calls grow the process step by step, as they pile up. The rest counts as the service's own data, such as a cache. */
+  /** Calls grow the process step by step. A jump counts as the service's own data. */
+  get gradualBytes(): number {
+    return this.bytes - this.#jumpBytes
+  }
+
+  /** So does what it has grown while no calls piled up, such as a cache. Quick calls among hung ones make this too low. */
   get bytesOfCalls(): number {
-    return Math.min(this.bytes - this.#jumpBytes, this.#piledBytes)
+    return Math.min(this.gradualBytes, this.#piledBytes)
   }
 
   /** `position` is the estimate of all calls that have ever begun, and `heldBytes` that of the pending ones. */

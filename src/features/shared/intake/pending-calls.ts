@@ -108,8 +108,9 @@ export class PendingCalls {
     const growth = this.#growth
     growth.onReading(heap, this.#position, this.#heldBytes)
     if (growth.bytes > this.#mostGrowthBytes && this.#heldBytes > SUSPECT_BYTES) return false
-    const freeBytes = Math.max(limitBytes - usedBytes, limitBytes * LEAST_FREE_SHARE)
-    if (usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < freeBytes) return true
+    if (usedBytes < limitBytes * HEAP_SHARE || growth.bytesOfCalls < limitBytes - usedBytes) return true
+    // This share never shrinks, so a figure that is too low would let hung calls fill the heap.
+    if (growth.gradualBytes < limitBytes * LEAST_FREE_SHARE) return true
     // If their messages explain a quarter of the growth, there is little doubt.
     return this.#heldBytes < growth.bytes / 4 && this.#trials.allows(heap, this.#surroundings.now())
   }

@@ -96,7 +96,9 @@ it('Nor do hung calls that arrive in bursts of quick ones', async () => {
   const small = { limitBytes: 64 * MIB, ownShare: 0 }
   const growsBetweenEqualReadings = [small, 1040, { fitting: 100, quick: 7, every: 3 }]
   const readsOnlyQuickCalls = [small, 1040, { fitting: 450, quick: 7, every: 3 }]
-  await fc.assert(property, { numRuns: 40, examples: [growsBetweenEqualReadings, readsOnlyQuickCalls] })
+  const neverUsesTheLeastShare = [{ limitBytes: 308 * MIB, ownShare: 0 }, 82_041, { fitting: 469, quick: 5, every: 1 }]
+  const examples = [growsBetweenEqualReadings, readsOnlyQuickCalls, neverUsesTheLeastShare]
+  await fc.assert(property, { numRuns: 40, examples })
 })
 
 it("A batch that needs under half of the free heap fills, whenever the service's own data has loaded", async () => {
