@@ -185,6 +185,8 @@ const TOPICS: Record<string, Call> = {
         return never()
       }
       topic.subscribe(hang, { local: true, concurrency: 1 })
+      // A leave that interrupts the start drops them even before the first call.
+      s.hasStuckQueue ||= s.cluster.state === 'starting'
       return Promise.all([1, 2, 3].map(() => topic.publish(new Uint8Array(150_000))))
     },
     refused: unlessStarted,
