@@ -82,6 +82,18 @@ describe('In the simulator', () => {
     expect([B, C, D].map((host) => hosts.runningOn(host).length).toSorted((a, b) => a - b)).toEqual([66, 67, 67])
   })
 
+  it('a host of the last release names the right owners after it has closed, and opened without keys', async () => {
+    await using hosts = hostsOf({ members: 3, create: oldOn(A), keys: () => urls(50) })
+    const { sim } = hosts
+    await sim.run(3000)
+    sim.tell(A, () => hosts.close(A))
+    await sim.run(3000)
+    sim.tell(A, () => hosts.set(A))
+    await sim.run(5000)
+    const runners = urls(50).map((key) => [B, C].find((host) => hosts.runningOn(host).includes(key)))
+    expect(urls(50).map((key) => sim.service(A).tasks.ownerOf(key).name)).toEqual(runners)
+  })
+
   it('the checker does not miss the keys of a host that tells it nothing', async () => {
     const create = (cluster, ...rest) =>
       (cluster.self.name === A ? createUnobservedTasks : createTasks)(cluster, ...rest)

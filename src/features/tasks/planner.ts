@@ -10,7 +10,7 @@ import { type Id, idOf, type Job, NO_KEYS, type OwnKeys, ownKeysOf } from './key
 import { Lists } from './lists.ts'
 import { Loans } from './loans.ts'
 import type { Peer } from './peer.ts'
-import { needsPreviousAssignment, previousAssignment } from './previous-release.ts'
+import { previousAssignment } from './previous-release.ts'
 import { Reloads } from './reloads.ts'
 import type { Runner } from './runner.ts'
 import { ShareKeeper } from './share-keeper.ts'
@@ -199,7 +199,8 @@ export class Planner {
   #assignmentJob(): Job<void> | undefined {
     if (!this.#hasHeardAll || this.hostCount < this.minHosts) return undefined
     const hosts = this.#hosts()
-    const isPrevious = this.#parts.peers.values().some(needsPreviousAssignment)
+    // Also for a member without keys, whose `ownerOf()` must be right too.
+    const isPrevious = this.#parts.peers.values().some(({ isOld }) => isOld)
     const fields = hosts.map(({ name, list, weight, isFailing }) => `${list.digest} ${weight} ${isFailing} ${name}`)
     const input = [isPrevious, ...fields].join('\n')
     // Its own holdings count too, or its assignment could differ from that of its peers for good.

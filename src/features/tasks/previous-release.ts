@@ -6,15 +6,9 @@ import { finishHash, hashText } from '../../protocol/tools/hash.ts'
 import type { Assignment, Candidate, Share } from './assignment.ts'
 import { type Id, type Ids, indexIn, type Job, NO_KEYS, STEPS, union } from './keys.ts'
 import { NOBODY } from './loads.ts'
-import type { Peer } from './peer.ts'
 
 /** How far above its share a host may be, in tenths. */
 const SPARE_TENTHS = 1
-
-/** A host, or a member without keys, whose `ownerOf()` must be right too. One that has given up its keys does not count. */
-export function needsPreviousAssignment({ isOld, digest, hostAt }: Peer): boolean {
-  return isOld && (digest !== 0 || hostAt === 0)
-}
 
 class HashedAssignment implements Assignment {
   readonly #names: readonly string[]
