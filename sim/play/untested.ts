@@ -153,8 +153,7 @@ export const RULES: Readonly<Record<RuleName, Rule> & Record<RunRule, { readonly
   },
 }
 
-/** The first few by name. */
-/** A service may name its tasks after each session. Such a name counts only if no task has worked. */
+/** The first few by name. A transient name, such as one for each session, counts only if no task has worked. */
 function tasksWith(tasks: Tested['tasks'], test: (one: TestedTasks) => boolean): readonly [string, TestedTasks][] {
   const all = Object.entries(tasks ?? {})
   const hasWorked = all.some(([, { progress }]) => progress === 'worked')

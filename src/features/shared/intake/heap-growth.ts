@@ -35,7 +35,7 @@ export class HeapGrowth {
     return this.bytes - this.#jumpBytes
   }
 
-  /** So does what it has grown while no calls piled up, such as a cache. Quick calls among hung ones make this too low. */
+  /** The gradual growth while calls piled up, so without a cache's. Quick calls among hung ones make it too low. */
   get bytesOfCalls(): number {
     return Math.min(this.gradualBytes, this.#piledBytes)
   }
